@@ -50,7 +50,7 @@ final class EngineLifecycle implements SmartLifecycle {
         }
         groups.all().forEach(group -> {
             if (group instanceof GroupRuntime runtime) {
-                runtime.start();
+                runtime.start(node::fail);
             }
         });
         node.start();

@@ -11,6 +11,7 @@ import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -55,8 +56,15 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
                 Thread.ofPlatform().name("assent-group-" + number).daemon().unstarted(this::run);
     }
 
-    /** Begins to work off what comes. */
-    public void start() {
+    /**
+     * Begins to work off what comes.
+     *
+     * @param onFailure told when the loop dies, a sentence and its cause. It must end the node: the log would go on leading
+     *     the group, and nobody would be answered
+     */
+    public void start(BiConsumer<String, Throwable> onFailure) {
+        thread.setUncaughtExceptionHandler(
+                (dead, failure) -> onFailure.accept("The loop of group " + number + " failed.", failure));
         log.listen(this);
         thread.start();
     }

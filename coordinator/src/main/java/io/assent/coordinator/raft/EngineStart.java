@@ -179,7 +179,7 @@ final class EngineStart {
         if (!reply.isSuccess()) {
             throw new IOException("Group " + log.group().number() + " cannot be opened", reply.getException());
         }
-        log.open(server.getDivision(log.id()));
+        log.open(server.getDivision(log.id()), crashes);
     }
 
     /** The first members, for a replica that is one of them. Another one learns who they are when it is admitted. */

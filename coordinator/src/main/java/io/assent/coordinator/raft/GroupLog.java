@@ -115,9 +115,9 @@ final class GroupLog implements Log {
     }
 
     /** Begins to take batches: the engine runs the group. */
-    void open(RaftServer.Division opened) {
+    void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashes) {
         division = opened;
-        submitter.start();
+        submitter.start(crashes);
         verify(opened);
     }
 

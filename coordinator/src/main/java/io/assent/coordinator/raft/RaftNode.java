@@ -369,8 +369,8 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 null);
     }
 
-    /** The log cannot go on. */
-    void fail(String reason, @Nullable Throwable cause) {
+    /** The log, or whoever leads with it, cannot go on: the node ends, so that another one leads. */
+    public void fail(String reason, @Nullable Throwable cause) {
         if (closing.get() || !dead.compareAndSet(false, true)) {
             return;
         }

@@ -65,7 +65,9 @@ final class Submitter implements AutoCloseable {
                 Thread.ofPlatform().name("assent-log-submit-" + name).daemon().unstarted(this::run);
     }
 
-    void start() {
+    /** Begins to hand over; {@code crashes} is told when its thread dies, after which nothing would be written. */
+    void start(Thread.UncaughtExceptionHandler crashes) {
+        thread.setUncaughtExceptionHandler(crashes);
         thread.start();
     }
 

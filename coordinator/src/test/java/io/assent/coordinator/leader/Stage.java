@@ -55,7 +55,7 @@ final class Stage {
     private final AtomicLong nanos = new AtomicLong();
     private final SteadyClock clock = new SteadyClock(1_000_000, nanos::get);
     private final Mailbox mailbox;
-    private final RuntimeSettings settings;
+    final RuntimeSettings settings;
     Leader leader;
     private boolean deposed;
 

@@ -38,7 +38,7 @@ class SubmitterTest {
 
     @Test
     void aBatchThatFailsBeforeItIsAppendedIsRefused() {
-        submitter.start();
+        start();
         submitter.append(BATCH, 1, List.of());
         engine.submitted().answer.completeExceptionally(new IOException("not the leader"));
 
@@ -48,7 +48,7 @@ class SubmitterTest {
 
     @Test
     void aBatchThatFailsAfterItIsAppendedIsUnknown() {
-        submitter.start();
+        start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
         assertThat(submitter.underWay(submitted.number).append()).isTrue();
@@ -61,7 +61,7 @@ class SubmitterTest {
     void aBatchWhoseTimeIsOverInTheQueueIsRefusedAndNeverSubmitted() {
         submitter.append(BATCH, 1, List.of());
         submitter.giveUpOlderThan(-1);
-        submitter.start();
+        start();
         submitter.append(new BatchId(1_002), 1, List.of());
 
         assertThat(told).containsExactly("refused 1001");
@@ -70,7 +70,7 @@ class SubmitterTest {
 
     @Test
     void aBatchWhoseTimeIsOverInTheEngineIsNeverAppendedAfterItWasRefused() {
-        submitter.start();
+        start();
         submitter.append(BATCH, 1, List.of());
         PendingBatch batch = submitter.underWay(engine.submitted().number);
         submitter.giveUpOlderThan(-1);
@@ -81,7 +81,7 @@ class SubmitterTest {
 
     @Test
     void aBatchWhoseTimeIsOverInTheLogIsUnknownAndNotToldAsAppliedLater() {
-        submitter.start();
+        start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
         submitter.underWay(submitted.number).append();
@@ -93,7 +93,7 @@ class SubmitterTest {
 
     @Test
     void anEntryOfAnotherRunIsNotTakenForOurs() {
-        submitter.start();
+        start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
         submitter.underWay(submitted.number).append();
@@ -125,14 +125,31 @@ class SubmitterTest {
         assertThat(told).containsExactly("refused 1", "refused 2");
     }
 
+    @Test
+    void theDeathOfItsThreadIsTold() {
+        engine.outOfMemory = true;
+        start();
+        submitter.append(BATCH, 1, List.of());
+
+        await().untilAsserted(() -> assertThat(told).containsExactly("crashed"));
+    }
+
+    private void start() {
+        submitter.start((thread, failure) -> told.add("crashed"));
+    }
+
     private record Submitted(long number, LogEntry entry, CompletableFuture<RaftClientReply> answer) {}
 
     private static final class FakeEngine implements Submitter.Engine {
 
         private final BlockingQueue<Submitted> all = new LinkedBlockingQueue<>();
+        private volatile boolean outOfMemory;
 
         @Override
         public CompletableFuture<RaftClientReply> submit(long number, byte[] entry) {
+            if (outOfMemory) {
+                throw new OutOfMemoryError();
+            }
             Submitted submitted = new Submitted(number, LogEntry.ofBytes(entry), new CompletableFuture<>());
             all.add(submitted);
             return submitted.answer;
