@@ -11,6 +11,7 @@ import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -26,6 +27,12 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupRuntime.class);
     private static final long LONGEST_WAIT_MILLIS = 1_000;
+
+    /** With more open transactions than this, requests and replies come in batches. */
+    private static final int MANY = 16;
+
+    private static final long LINGER_NANOS = 200_000;
+    private static final long LONGEST_LINGER_MILLIS = 20;
 
     private final int number;
     private final Log log;
@@ -83,7 +90,10 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     private void run() {
         while (!closed) {
-            mailbox.await(millisToWait());
+            boolean slept = mailbox.await(millisToWait());
+            if (slept && openTransactions() > MANY) {
+                linger();
+            }
             mailbox.drain(this::handle, this::handle);
             Leader present = leader;
             if (present != null && present.work()) {
@@ -92,6 +102,20 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         }
         retire();
         mailbox.drain(notification -> {}, request -> request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+    }
+
+    /**
+     * Lets the rest of a batch follow what woke the loop, which would else get a message and an entry of the log for itself
+     * alone. Requests that queue for a processor are on their way too: an empty task gets its turn about when they have had
+     * theirs, and at once where a processor is free.
+     */
+    private static void linger() {
+        LockSupport.parkNanos(LINGER_NANOS);
+        try {
+            Thread.startVirtualThread(() -> {}).join(LONGEST_LINGER_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private long millisToWait() {

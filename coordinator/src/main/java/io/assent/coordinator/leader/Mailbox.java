@@ -54,16 +54,18 @@ final class Mailbox {
         LockSupport.unpark(owner);
     }
 
-    /** Waits until something is there, or for this many milliseconds. */
-    void await(long millis) {
+    /** Waits until something is there, or for this many milliseconds; false when there was no need to. */
+    boolean await(long millis) {
         Thread self = Thread.currentThread();
         owner = self;
         waiting = self;
         // Looked at after `waiting` is set: who posts later sees it and wakes us.
-        if (isEmpty() && millis > 0) {
+        boolean idle = isEmpty() && millis > 0;
+        if (idle) {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(millis));
         }
         waiting = null;
+        return idle;
     }
 
     private boolean isEmpty() {
