@@ -2,7 +2,6 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Outcome;
-import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.CoordinatorRole;
@@ -16,20 +15,18 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.MDC;
 
 /**
- * A group's leader for one term: it leads each transaction from state to state, and lets log and delivery do what each
- * step asks for. Used by the loop only; {@link #table} is read by any thread.
+ * A group's leader for one term: it finds the transaction that a request, a reply, an applied record or a timer is
+ * about, and has {@link TransactionDriver} take its step. Used by the loop only;
+ * {@link #table} is read by any thread.
  */
 final class Leader {
 
@@ -40,7 +37,7 @@ final class Leader {
     private final TransactionTable table;
     private final AppendPipeline pipeline;
     private final Outbox outbox;
-    private final AnswerWaiters answers = new AnswerWaiters();
+    private final TransactionDriver driver;
     private final Enlistments enlistments = new Enlistments();
     private final Resolutions resolutions;
     private final Retention retention;
@@ -49,7 +46,6 @@ final class Leader {
     private final Iterator<OpenTransaction> found;
     private final StateAnswers stateAnswers;
     private final Protocols protocols;
-    private boolean deposed;
 
     /** What a leader works with. */
     record Context(
@@ -61,6 +57,10 @@ final class Leader {
             RuntimeSettings settings) {
         long now() {
             return settings.clock().millis();
+        }
+
+        long nanos() {
+            return settings.clock().nanos();
         }
     }
 
@@ -74,7 +74,8 @@ final class Leader {
         found = state().open().iterator();
         stateAnswers = new StateAnswers(state(), table);
         resolutions = new Resolutions(stateAnswers);
-        protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, context, pipeline)));
+        driver = new TransactionDriver(context, table, pipeline, outbox, enlistments, resolutions);
+        protocols = driver.protocols();
         if (state().founded() == null) {
             found();
         }
@@ -82,10 +83,6 @@ final class Leader {
 
     private GroupState state() {
         return context.log().state();
-    }
-
-    private long nanos() {
-        return context.settings().clock().nanos();
     }
 
     /** Founds the group: until this is applied nothing is begun. */
@@ -108,9 +105,7 @@ final class Leader {
     /** Ends this leader: it says nothing more to anyone, and its table stays as it is. */
     void retire() {
         context.delivery().withdraw(outbox);
-        answers.abandon();
-        enlistments.abandon();
-        resolutions.abandon();
+        driver.abandon();
         pipeline.abandon();
         protocols.retire();
         table.entries().forEach(TransactionTable.Entry::abandon);
@@ -120,14 +115,14 @@ final class Leader {
     boolean work() {
         long now = context.now();
         for (TransactionTable.Entry due = table.due(now); due != null; due = table.due(now)) {
-            advance(due, due.role().on(new CoordinatorEvent.TimerFired(outbox.obstacles(due)), now));
+            driver.advance(due, due.role().on(new CoordinatorEvent.TimerFired(outbox.obstacles(due)), now));
         }
         for (int i = 0; i < TAKE_OVERS_A_TURN && found.hasNext(); i++) {
             // The iterator may be behind: what counts is what stands now.
             TransactionId id = found.next().id();
             OpenTransaction open = state().open(id);
             if (open != null && id.birthTerm() < table.term() && !table.contains(id)) {
-                takeOver(open);
+                driver.takeOver(open);
             }
         }
         if (now >= retention.next()) {
@@ -137,11 +132,11 @@ final class Leader {
         retention.due(now, state(), table, protocols).ifPresent(pipeline::add);
         registration.due(now, state(), context.log()).ifPresent(pipeline::add);
         beat(now);
-        if (!deposed) {
+        if (!driver.isDeposed()) {
             pipeline.flush(now);
             outbox.flush();
         }
-        return deposed;
+        return driver.isDeposed();
     }
 
     /** Keeps followers fresh for bounded reads: an entry comes at least once in a heartbeat. */
@@ -208,7 +203,7 @@ final class Leader {
         CompletableFuture<LeaderAnswer> begun = entry.begun();
         entry.tellWhenBegun(null);
         OpenTransaction standing = state().open(record.transaction());
-        advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, fact, standing), context.now()));
+        driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, fact, standing), context.now()));
         if (begun != null) {
             begun.complete(stateAnswers.keyedBegin(entry, fact));
         }
@@ -220,7 +215,7 @@ final class Leader {
                 TransactionTable.Entry entry = table.get(replied.message().transaction());
                 if (entry != null) {
                     entry.contact(replied.message().branch(), null);
-                    advance(
+                    driver.advance(
                             entry,
                             entry.role()
                                     .on(
@@ -267,7 +262,7 @@ final class Leader {
         Step step = role.on(new CoordinatorEvent.Looked(state().read(role.id())), context.now());
         if (step.next().settled()) {
             outbox.withdraw(role);
-            advance(entry, step);
+            driver.advance(entry, step);
         }
     }
 
@@ -282,7 +277,7 @@ final class Leader {
             case Request.Begin begin -> begin(begin);
             case Request.Barrier barrier -> pipeline.addBarrier(barrier.answer());
             case Request.Settle settle -> {
-                recover(settle.id());
+                driver.recover(settle.id());
                 settle.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED);
             }
             case Request.OfTransaction ofTransaction -> handle(ofTransaction);
@@ -307,7 +302,7 @@ final class Leader {
             boolean same = before.digest().equals(begin.digest());
             // Nobody but who holds the key may know of it: the answer waits until acceptors have said what became of
             // it.
-            boolean lost = recover(before.transaction()) != null;
+            boolean lost = driver.recover(before.transaction()) != null;
             request.answer()
                     .complete(
                             same && lost
@@ -335,10 +330,10 @@ final class Leader {
                 key,
                 key == null ? null : begin.digest());
         Step step = protocol.begin(origin);
-        TransactionTable.Entry entry =
-                table.addIssued(step.next(), begin.description(), key == null ? null : request.answer(), nanos());
+        TransactionTable.Entry entry = table.addIssued(
+                step.next(), begin.description(), key == null ? null : request.answer(), context.nanos());
         entry.timeline().add(now, Timeline.Type.BEGUN, null, null);
-        advance(entry, step);
+        driver.advance(entry, step);
         if (key == null) {
             request.answer().complete(new LeaderAnswer.Shown(entry.show(), true));
         }
@@ -359,10 +354,10 @@ final class Leader {
         if (open != null) {
             // What has ended here is open because of a heuristic outcome only.
             TransactionTable.Entry ended = table.recent(request.id());
-            entry = ended == null ? takeOver(open) : ended;
+            entry = ended == null ? driver.takeOver(open) : ended;
         }
         if (entry == null && !(request instanceof Request.Enlist)) {
-            entry = recover(request.id());
+            entry = driver.recover(request.id());
         }
         if (entry == null) {
             request.answer().complete(stateAnswers.to(request));
@@ -370,125 +365,7 @@ final class Leader {
                 && pipeline.pending() >= context.settings().limits().pendingRecords()) {
             request.answer().complete(LeaderAnswer.Plain.OVERLOADED);
         } else {
-            accept(entry, request);
-        }
-    }
-
-    private void accept(TransactionTable.Entry entry, Request.OfTransaction request) {
-        Step step = entry.role().on(request.event(), context.now());
-        boolean isNew = request instanceof Request.Enlist
-                && step.next().members().size() > entry.role().members().size();
-        RequestRefusal refusal = step.refusal();
-        if (refusal == RequestRefusal.ADOPTING) {
-            entry.defer(request);
-        } else if (refusal != null) {
-            request.answer().complete(new LeaderAnswer.Refused(refusal, entry.show()));
-        } else if (isNew
-                && request instanceof Request.Enlist enlist
-                && step.next().members().size() > enlist.most()) {
-            request.answer().complete(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
-        } else if (request instanceof Request.Resolve resolve && !step.append().isEmpty()) {
-            outbox.withdraw(entry.role(), resolve.event().participant()::equals);
-            resolutions.await(step.append().getFirst(), resolve);
-            follow(entry, step); // What the operator tells is noted as his word, once the log has it.
-            pipeline.hurry();
-        } else {
-            advance(entry, step);
-            Group.Await await = request.await();
-            if (await != null) {
-                answers.await(request.id(), await, request.answer());
-                answers.reached(entry);
-            } else if (step.append().isEmpty()) {
-                request.answer().complete(new LeaderAnswer.Shown(entry.show(), isNew));
-            } else {
-                enlistments.await(step.append().getFirst(), isNew, request.answer());
-                pipeline.hurry();
-            }
-        }
-    }
-
-    // Steps
-
-    private TransactionTable.Entry takeOver(OpenTransaction open) {
-        Origin origin = origin(open.id(), open.createdAt(), open.deadlineAt(context.now()));
-        return adopt(
-                protocols.of(open.id().protocol()).takeOver(open, origin),
-                open.phase().name());
-    }
-
-    /** Leads what an earlier leader may have left unknown to the log; null when there is nothing to find out. */
-    TransactionTable.@Nullable Entry recover(TransactionId id) {
-        boolean fits = !table.contains(id)
-                && table.size() < context.settings().limits().openTransactions();
-        Step step = fits ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;
-        return step == null ? null : adopt(step, "UNKNOWN");
-    }
-
-    private Origin origin(TransactionId id, long createdAt, long deadline) {
-        return new Origin(id, table.term(), context.settings().intent(), createdAt, deadline, null, null);
-    }
-
-    private TransactionTable.Entry adopt(Step step, String found) {
-        TransactionId id = step.next().id();
-        TransactionTable.Entry entry = table.add(step.next(), Transaction.Description.NONE, nanos());
-        entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, found);
-        advance(entry, step);
-        context.settings().observer().adopted(entry.show());
-        MDC.put("transaction", id.toString());
-        LOG.info(
-                "took over transaction={} group={} birthTerm={} term={} phase={}",
-                id,
-                context.group(),
-                id.birthTerm(),
-                table.term(),
-                found);
-        MDC.remove("transaction");
-        return entry;
-    }
-
-    void advance(TransactionTable.Entry entry, Step step) {
-        TimelineRules.note(entry.timeline(), entry.role(), step, context.now());
-        follow(entry, step);
-        entry.tell(context.settings().live());
-    }
-
-    private void follow(TransactionTable.Entry entry, Step step) {
-        Phase before = entry.role().phase();
-        CoordinatorRole next = step.next();
-        entry.become(next);
-        step.append().forEach(pipeline::add);
-        step.send().forEach(message -> outbox.add(next, message));
-        protocols.of(next.id().protocol()).ask(next.id(), step.ask());
-        if (next.phase() == Phase.DEPOSED) {
-            deposed = true;
-            return;
-        }
-        table.setAlarm(entry, before, context.now());
-        if (next.phase() == Phase.COMMITTED || next.phase() == Phase.ABORTED) {
-            entry.complete(context.now());
-        }
-        if (next.phase() != before) {
-            context.settings().observer().left(before, entry.lap(nanos()));
-            answers.reached(entry);
-        }
-        if (next.phase() != Phase.ADOPTING && !entry.deferred().isEmpty()) {
-            List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
-            entry.deferred().clear();
-            deferred.forEach(request -> accept(entry, request));
-        }
-        if (entry.role().settled() && table.contains(next.id())) {
-            leave(entry);
-        }
-    }
-
-    private void leave(TransactionTable.Entry entry) {
-        answers.reached(entry);
-        answers.drop(entry);
-        table.remove(entry);
-        if (entry.role().outcome() != null) {
-            Transaction ended = entry.show();
-            context.settings().observer().ended(ended);
-            context.settings().archive().add(ended, entry.timeline()::read);
+            driver.accept(entry, request);
         }
     }
 }

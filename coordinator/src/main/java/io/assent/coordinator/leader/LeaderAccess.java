@@ -10,12 +10,14 @@ import org.jspecify.annotations.Nullable;
 /** What a {@link CommitProtocol} sees of its leader, and has it do. Used by the loop only, but for {@link #execute}. */
 public final class LeaderAccess {
 
-    private final Leader leader;
+    private final TransactionDriver driver;
+    private final TransactionTable table;
     private final Leader.Context context;
     private final AppendPipeline pipeline;
 
-    LeaderAccess(Leader leader, Leader.Context context, AppendPipeline pipeline) {
-        this.leader = leader;
+    LeaderAccess(TransactionDriver driver, TransactionTable table, Leader.Context context, AppendPipeline pipeline) {
+        this.driver = driver;
+        this.table = table;
         this.context = context;
         this.pipeline = pipeline;
     }
@@ -32,26 +34,26 @@ public final class LeaderAccess {
 
     /** The transactions that it leads, and its term. */
     public LeaderTable table() {
-        return leader.table();
+        return table;
     }
 
     /** The role of a transaction that it leads, or null. */
     public @Nullable CoordinatorRole role(TransactionId id) {
-        TransactionTable.Entry entry = leader.table().get(id);
+        TransactionTable.Entry entry = table.get(id);
         return entry == null ? null : entry.role();
     }
 
     /** Has a transaction that it leads take a step. */
     public void advance(Step step) {
-        TransactionTable.Entry entry = leader.table().get(step.next().id());
+        TransactionTable.Entry entry = table.get(step.next().id());
         if (entry != null) {
-            leader.advance(entry, step);
+            driver.advance(entry, step);
         }
     }
 
     /** Has it lead a transaction again of which the log knows nothing, if an earlier leader may have left it. */
     public void recover(TransactionId id) {
-        leader.recover(id);
+        driver.recover(id);
     }
 
     /** Hands a record to the log. */
@@ -61,6 +63,6 @@ public final class LeaderAccess {
 
     /** Lets something follow in the loop, unless the leader has ended by then. Any thread. */
     public void execute(Runnable action) {
-        context.mailbox().post(new Notification.Then(leader.table(), action));
+        context.mailbox().post(new Notification.Then(table, action));
     }
 }

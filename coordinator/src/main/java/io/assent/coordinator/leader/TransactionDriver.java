@@ -1,0 +1,183 @@
+package io.assent.coordinator.leader;
+
+import io.assent.protocol.RequestRefusal;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.coordinator.CoordinatorRole;
+import io.assent.protocol.coordinator.Origin;
+import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.coordinator.Step;
+import io.assent.protocol.state.OpenTransaction;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+
+/** Takes the transactions of one leader from state to state, and does what each step asks for. Used by the loop only. */
+final class TransactionDriver {
+
+    /** Operators know these lines under the leader's name. */
+    private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
+
+    private final Leader.Context context;
+    private final TransactionTable table;
+    private final AppendPipeline pipeline;
+    private final Outbox outbox;
+    private final Enlistments enlistments;
+    private final Resolutions resolutions;
+    private final AnswerWaiters answers = new AnswerWaiters();
+    private final Protocols protocols;
+    private boolean deposed;
+
+    TransactionDriver(
+            Leader.Context context,
+            TransactionTable table,
+            AppendPipeline pipeline,
+            Outbox outbox,
+            Enlistments enlistments,
+            Resolutions resolutions) {
+        this.context = context;
+        this.table = table;
+        this.pipeline = pipeline;
+        this.outbox = outbox;
+        this.enlistments = enlistments;
+        this.resolutions = resolutions;
+        protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, table, context, pipeline)));
+    }
+
+    Protocols protocols() {
+        return protocols;
+    }
+
+    /** Whether a step has found that another leader owns it all. */
+    boolean isDeposed() {
+        return deposed;
+    }
+
+    /** Tells who waits for a step that this node leads no more. */
+    void abandon() {
+        answers.abandon();
+        enlistments.abandon();
+        resolutions.abandon();
+    }
+
+    /** Lets a request take its step, and has it answered now or when that has had its effect. */
+    void accept(TransactionTable.Entry entry, Request.OfTransaction request) {
+        Step step = entry.role().on(request.event(), context.now());
+        boolean isNew = request instanceof Request.Enlist
+                && step.next().members().size() > entry.role().members().size();
+        RequestRefusal refusal = step.refusal();
+        if (refusal == RequestRefusal.ADOPTING) {
+            entry.defer(request);
+        } else if (refusal != null) {
+            request.answer().complete(new LeaderAnswer.Refused(refusal, entry.show()));
+        } else if (isNew
+                && request instanceof Request.Enlist enlist
+                && step.next().members().size() > enlist.most()) {
+            request.answer().complete(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
+        } else if (request instanceof Request.Resolve resolve && !step.append().isEmpty()) {
+            outbox.withdraw(entry.role(), resolve.event().participant()::equals);
+            resolutions.await(step.append().getFirst(), resolve);
+            follow(entry, step); // What the operator tells is noted as his word, once the log has it.
+            pipeline.hurry();
+        } else {
+            advance(entry, step);
+            Group.Await await = request.await();
+            if (await != null) {
+                answers.await(request.id(), await, request.answer());
+                answers.reached(entry);
+            } else if (step.append().isEmpty()) {
+                request.answer().complete(new LeaderAnswer.Shown(entry.show(), isNew));
+            } else {
+                enlistments.await(step.append().getFirst(), isNew, request.answer());
+                pipeline.hurry();
+            }
+        }
+    }
+
+    /** Leads what an earlier leader has left in the log. */
+    TransactionTable.Entry takeOver(OpenTransaction open) {
+        Origin origin = origin(open.id(), open.createdAt(), open.deadlineAt(context.now()));
+        return adopt(
+                protocols.of(open.id().protocol()).takeOver(open, origin),
+                open.phase().name());
+    }
+
+    /** Leads what an earlier leader may have left unknown to the log; null when there is nothing to find out. */
+    TransactionTable.@Nullable Entry recover(TransactionId id) {
+        boolean fits = !table.contains(id)
+                && table.size() < context.settings().limits().openTransactions();
+        Step step = fits ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;
+        return step == null ? null : adopt(step, "UNKNOWN");
+    }
+
+    private Origin origin(TransactionId id, long createdAt, long deadline) {
+        return new Origin(id, table.term(), context.settings().intent(), createdAt, deadline, null, null);
+    }
+
+    private TransactionTable.Entry adopt(Step step, String found) {
+        TransactionId id = step.next().id();
+        TransactionTable.Entry entry = table.add(step.next(), Transaction.Description.NONE, context.nanos());
+        entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, found);
+        advance(entry, step);
+        context.settings().observer().adopted(entry.show());
+        MDC.put("transaction", id.toString());
+        LOG.info(
+                "took over transaction={} group={} birthTerm={} term={} phase={}",
+                id,
+                context.group(),
+                id.birthTerm(),
+                table.term(),
+                found);
+        MDC.remove("transaction");
+        return entry;
+    }
+
+    /** Takes a step: it becomes records, messages and answers. */
+    void advance(TransactionTable.Entry entry, Step step) {
+        TimelineRules.note(entry.timeline(), entry.role(), step, context.now());
+        follow(entry, step);
+        entry.tell(context.settings().live());
+    }
+
+    private void follow(TransactionTable.Entry entry, Step step) {
+        Phase before = entry.role().phase();
+        CoordinatorRole next = step.next();
+        entry.become(next);
+        step.append().forEach(pipeline::add);
+        step.send().forEach(message -> outbox.add(next, message));
+        protocols.of(next.id().protocol()).ask(next.id(), step.ask());
+        if (next.phase() == Phase.DEPOSED) {
+            deposed = true;
+            return;
+        }
+        table.setAlarm(entry, before, context.now());
+        if (next.phase() == Phase.COMMITTED || next.phase() == Phase.ABORTED) {
+            entry.complete(context.now());
+        }
+        if (next.phase() != before) {
+            context.settings().observer().left(before, entry.lap(context.nanos()));
+            answers.reached(entry);
+        }
+        if (next.phase() != Phase.ADOPTING && !entry.deferred().isEmpty()) {
+            List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
+            entry.deferred().clear();
+            deferred.forEach(request -> accept(entry, request));
+        }
+        if (entry.role().settled() && table.contains(next.id())) {
+            leave(entry);
+        }
+    }
+
+    private void leave(TransactionTable.Entry entry) {
+        answers.reached(entry);
+        answers.drop(entry);
+        table.remove(entry);
+        if (entry.role().outcome() != null) {
+            Transaction ended = entry.show();
+            context.settings().observer().ended(ended);
+            context.settings().archive().add(ended, entry.timeline()::read);
+        }
+    }
+}
