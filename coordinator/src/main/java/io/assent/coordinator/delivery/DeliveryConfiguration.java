@@ -57,7 +57,7 @@ class DeliveryConfiguration {
             SteadyClock clock) {
         ExecutorService executor = executor(settings);
         ScheduledExecutorService timer = timer();
-        return new Lanes(new Lane.Equipment(
+        return new Lanes(new LaneContext(
                 settings,
                 new ParticipantClient(settings, endpoints, credentials, executor, timer, tls(settings)),
                 gates,

@@ -16,13 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +45,7 @@ final class Lane {
     private static final long COLLECTING_MILLIS = 2;
 
     private final String endpoint;
-    private final Equipment equipment;
+    private final LaneContext context;
     private final Backlog backlog;
     private final Routes routes;
     private final Set<Flight> flights = new HashSet<>();
@@ -60,31 +56,6 @@ final class Lane {
     private long collectsUntil;
     private @Nullable Future<?> awakening;
     private long awakensAt;
-
-    /**
-     * What all lanes share.
-     *
-     * @param executor runs what encodes, decodes and tells listeners
-     * @param timer runs what only hands over to the executor
-     * @param clock the steady clock, in milliseconds, that gives the deadlines of PREPAREs
-     * @param random spreads tries in time; safe for use by several threads
-     */
-    record Equipment(
-            DeliveryProperties settings,
-            ParticipantClient client,
-            CircuitBreakers gates,
-            HorizonSource horizons,
-            DeliveryMetrics metrics,
-            ExecutorService executor,
-            ScheduledExecutorService timer,
-            LongSupplier clock,
-            RandomGenerator random) {
-        /** How many bytes the messages of one request may have. */
-        long batchBytes() {
-            long size = settings.batchSize().toBytes();
-            return Math.max(size / 2, size - BatchCodec.FRAME_BYTES);
-        }
-    }
 
     /** A request that is under way; each is another one, whatever it carries. */
     private static final class Flight {
@@ -105,12 +76,12 @@ final class Lane {
         }
     }
 
-    Lane(String endpoint, Equipment equipment) {
+    Lane(String endpoint, LaneContext context) {
         this.endpoint = endpoint;
-        this.equipment = equipment;
-        backlog = new Backlog(equipment.settings());
-        routes = new Routes(endpoint, equipment.settings(), equipment.gates(), equipment.random());
-        idleSince = equipment.clock().getAsLong();
+        this.context = context;
+        backlog = new Backlog(context.settings());
+        routes = new Routes(endpoint, context.settings(), context.gates(), context.random());
+        idleSince = context.clock().getAsLong();
     }
 
     String endpoint() {
@@ -168,7 +139,7 @@ final class Lane {
      */
     synchronized boolean retire(boolean inNeed) {
         boolean unused = backlog.isEmpty() && flights.isEmpty() && behind.isEmpty();
-        boolean rested = now() - idleSince >= equipment.settings().laneIdle().toMillis();
+        boolean rested = now() - idleSince >= context.settings().laneIdle().toMillis();
         boolean spared = unused && (inNeed || rested) || inNeed && behind.isEmpty() && backlog.hasOnlyAborts();
         if (spared && !pumping && flights.isEmpty()) {
             close();
@@ -186,7 +157,7 @@ final class Lane {
     }
 
     private long now() {
-        return equipment.clock().getAsLong();
+        return context.clock().getAsLong();
     }
 
     private void startPump() {
@@ -196,7 +167,7 @@ final class Lane {
             }
             pumping = true;
         }
-        equipment.executor().execute(this::pump);
+        context.executor().execute(this::pump);
     }
 
     /** Sends whatever may be sent now. */
@@ -232,7 +203,7 @@ final class Lane {
                 return null;
             }
             Route route = choice.route();
-            List<Pending> load = backlog.take(route.batchLimit(), equipment.batchBytes(), choice.wanted(), now);
+            List<Pending> load = backlog.take(route.batchLimit(), context.batchBytes(), choice.wanted(), now);
             if (!load.isEmpty()) {
                 return new Flight(route, load, route.areHorizonsDue(now), now);
             }
@@ -253,8 +224,8 @@ final class Lane {
 
     private CompletableFuture<DeliveryResult> request(Flight flight) {
         try {
-            List<String> horizons = flight.withHorizons ? equipment.horizons().current() : List.of();
-            return equipment.client().send(flight.route.url(), flight.messages(), horizons, now());
+            List<String> horizons = flight.withHorizons ? context.horizons().current() : List.of();
+            return context.client().send(flight.route.url(), flight.messages(), horizons, now());
         } catch (RejectedExecutionException e) {
             return CompletableFuture.completedFuture(
                     DeliveryResult.failed(DeliveryResult.Result.LOST, "was not called: this coordinator is stopping"));
@@ -282,8 +253,7 @@ final class Lane {
             }
             idleSince = now;
         }
-        equipment
-                .metrics()
+        context.metrics()
                 .count(flight.load.stream().map(Pending::outbound).toList(), answer.result(), now - flight.startedAt);
         news.forEach(Lane::tell);
         startPump();
@@ -385,7 +355,7 @@ final class Lane {
         cancelAwakening();
         awakensAt = at;
         long moment = at;
-        awakening = equipment.timer().schedule(() -> awaken(moment), Math.max(1, at - now), TimeUnit.MILLISECONDS);
+        awakening = context.timer().schedule(() -> awaken(moment), Math.max(1, at - now), TimeUnit.MILLISECONDS);
     }
 
     private void awaken(long moment) {

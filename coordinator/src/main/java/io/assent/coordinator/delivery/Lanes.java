@@ -23,7 +23,7 @@ public final class Lanes implements Delivery, AutoCloseable {
 
     private static final long SWEEP_MILLIS = 1_000;
 
-    private final Lane.Equipment equipment;
+    private final LaneContext context;
     private final int capacity;
     private final Map<String, Lane> lanes = new ConcurrentHashMap<>();
 
@@ -36,15 +36,14 @@ public final class Lanes implements Delivery, AutoCloseable {
     private final Future<?> sweeping;
     private boolean closed;
 
-    /** Lanes that use this equipment, and end it when they are closed. */
-    Lanes(Lane.Equipment equipment) {
-        this.equipment = equipment;
-        capacity = equipment.settings().lanes();
-        equipment.metrics().showQueue(this::messagesWaiting);
-        sweeping = equipment
-                .timer()
+    /** Lanes that use this context, and end its threads when they are closed. */
+    Lanes(LaneContext context) {
+        this.context = context;
+        capacity = context.settings().lanes();
+        context.metrics().showQueue(this::messagesWaiting);
+        sweeping = context.timer()
                 .scheduleWithFixedDelay(
-                        () -> equipment.executor().execute(this::sweep),
+                        () -> context.executor().execute(this::sweep),
                         SWEEP_MILLIS,
                         SWEEP_MILLIS,
                         TimeUnit.MILLISECONDS);
@@ -94,7 +93,7 @@ public final class Lanes implements Delivery, AutoCloseable {
             }
             return null;
         }
-        Lane lane = new Lane(endpoint, equipment);
+        Lane lane = new Lane(endpoint, context);
         lanes.put(endpoint, lane);
         return lane;
     }
@@ -192,8 +191,8 @@ public final class Lanes implements Delivery, AutoCloseable {
         sweeping.cancel(false);
         lanes.values().forEach(Lane::close);
         lanes.clear();
-        equipment.timer().shutdownNow();
-        equipment.client().close();
-        equipment.executor().shutdownNow();
+        context.timer().shutdownNow();
+        context.client().close();
+        context.executor().shutdownNow();
     }
 }
