@@ -2,10 +2,13 @@ package io.assent.protocol.state;
 
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -25,7 +28,7 @@ final class FinishedTransactions {
     private static final int SEQUENCE_BITS = 32 - SEGMENT_BITS;
 
     private final ConcurrentNavigableMap<Long, AtomicIntegerArray> segments = new ConcurrentSkipListMap<>();
-    private final ConcurrentNavigableMap<Integer, List<MemberVote>> memberLists = new ConcurrentSkipListMap<>();
+    private final Map<Integer, List<MemberVote>> memberLists = new ConcurrentHashMap<>();
     private final Map<List<MemberVote>, Interned> interned = new LinkedHashMap<>();
     private int lastNumber;
     private volatile long size;
@@ -112,11 +115,17 @@ final class FinishedTransactions {
     }
 
     void forEach(Visitor visitor) {
+        int last = 0;
+        TransactionStatus.Finished finished = null;
         for (Map.Entry<Long, AtomicIntegerArray> entry : segments.entrySet()) {
             long term = entry.getKey() >>> SEQUENCE_BITS;
             long first = (entry.getKey() & (1L << SEQUENCE_BITS) - 1) << SEGMENT_BITS;
             for (int offset = 0; offset < SEGMENT_SIZE; offset++) {
-                TransactionStatus.Finished finished = finished(entry.getValue().get(offset));
+                int cell = entry.getValue().get(offset);
+                if (cell != last) {
+                    finished = finished(cell);
+                    last = cell;
+                }
                 if (finished != null) {
                     visitor.visit(new Horizon(term, first + offset), finished.outcome(), finished.members());
                 }
@@ -124,11 +133,22 @@ final class FinishedTransactions {
         }
     }
 
-    /** The different lists of members, in the order of their first use by {@link #forEach}. */
+    /** The different lists of members, in the order of their first use by {@link #forEach}, which shows these very objects. */
     List<List<MemberVote>> memberLists() {
-        Map<List<MemberVote>, Boolean> seen = new LinkedHashMap<>();
-        forEach((birth, outcome, members) -> seen.put(members, true));
-        return new ArrayList<>(seen.keySet());
+        Set<Integer> seen = new LinkedHashSet<>();
+        int last = 0;
+        for (AtomicIntegerArray segment : segments.values()) {
+            for (int offset = 0; offset < SEGMENT_SIZE && seen.size() < interned.size(); offset++) {
+                int cell = segment.get(offset);
+                if (cell != 0 && cell != last) {
+                    seen.add(cell >>> 2);
+                    last = cell;
+                }
+            }
+        }
+        return seen.stream()
+                .map(number -> Objects.requireNonNull(memberLists.get(number)))
+                .toList();
     }
 
     private void clear(AtomicIntegerArray segment, int offset) {

@@ -8,10 +8,11 @@ import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.LinkedHashMap;
+import java.nio.ByteBuffer;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -170,14 +171,22 @@ public final class GroupStateCodec {
 
     private static void writeFinished(DataOutput out, FinishedTransactions finished) throws IOException {
         List<List<MemberVote>> lists = finished.memberLists();
-        Map<List<MemberVote>, Integer> numbers = new LinkedHashMap<>();
+        IdentityHashMap<List<MemberVote>, Integer> numbers = new IdentityHashMap<>();
         lists.forEach(list -> numbers.put(list, numbers.size()));
         RecordFields.writeAll(
                 out, lists, (to, list) -> RecordFields.writeAll(to, list, GroupStateCodec::writeMemberVote));
         out.writeLong(finished.size());
+        // In blocks: there are millions, and the group applies nothing meanwhile.
+        ByteBuffer block = ByteBuffer.allocate(3 * Integer.BYTES * Math.clamp(finished.size(), 1, 4_096));
         try {
-            finished.forEach(
-                    (birth, outcome, members) -> writeOutcome(out, birth, outcome, numbers.getOrDefault(members, 0)));
+            finished.forEach((birth, outcome, members) -> {
+                block.putInt((int) birth.term()).putInt((int) birth.sequence());
+                block.putInt(Objects.requireNonNull(numbers.get(members)) << 2 | outcome.code());
+                if (!block.hasRemaining()) {
+                    writeBlock(out, block);
+                }
+            });
+            writeBlock(out, block);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -188,11 +197,10 @@ public final class GroupStateCodec {
         out.writeByte(member.vote().code());
     }
 
-    private static void writeOutcome(DataOutput out, Horizon birth, Outcome outcome, int list) {
+    private static void writeBlock(DataOutput out, ByteBuffer block) {
         try {
-            out.writeInt((int) birth.term());
-            out.writeInt((int) birth.sequence());
-            out.writeInt(list << 2 | outcome.code());
+            out.write(block.array(), block.arrayOffset(), block.position());
+            block.clear();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

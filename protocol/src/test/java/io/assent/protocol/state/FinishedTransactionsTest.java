@@ -11,6 +11,11 @@ import io.assent.protocol.Births;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -79,6 +84,11 @@ class FinishedTransactionsTest {
             });
             assertThat(visited).as("seed %d", seed).containsExactlyElementsOf(model.keySet());
             assertThat(tested.size()).isEqualTo(model.size());
+            assertThat(tested.memberLists())
+                    .isEqualTo(model.values().stream()
+                            .map(TransactionStatus.Finished::members)
+                            .distinct()
+                            .toList());
         }
     }
 
@@ -120,6 +130,20 @@ class FinishedTransactionsTest {
         GroupScript.assertFinished(
                 state, last, Outcome.COMMITTED, new MemberVote("a", Vote.YES), new MemberVote("b", Vote.YES));
         assertThat(perTransaction).as("thousandths of a byte").isBetween(3_000L, 8_000L);
+    }
+
+    @Test
+    void aSnapshotHoldsOutcomesOfSeveralBlocks() throws IOException {
+        GroupState state = founded();
+        finishMany(state, 0, 10_000);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        GroupStateCodec.write(state, new DataOutputStream(bytes));
+
+        GroupState read = GroupStateCodec.read(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+
+        for (int i = 0; i <= 10_000; i++) {
+            assertThat(read.read(Births.born(1, i))).isEqualTo(state.read(Births.born(1, i)));
+        }
     }
 
     private static TransactionId finishMany(GroupState state, int first, int count) {
