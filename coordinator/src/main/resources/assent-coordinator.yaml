@@ -21,6 +21,11 @@ server:
   tomcat:
     connection-timeout: 20s
     max-connections: 8192
+    # A connection that finds this queue full is tried again by its client only after a second.
+    accept-count: 1024
+    # A new connection, or new buffers for a request, cost more than a transaction.
+    max-keep-alive-requests: 10000
+    processor-cache: 512
     max-swallow-size: 2MB
 
 management:

@@ -1,7 +1,6 @@
 package io.assent.protocol;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,7 +100,9 @@ public final class TransactionId implements Comparable<TransactionId> {
      *     {@link #isGenuine}
      */
     public static TransactionId parse(String text) {
-        return new TransactionId(fromText(text));
+        TransactionId id = new TransactionId(fromText(text));
+        id.text = text; // An id has one text only.
+        return id;
     }
 
     /**
@@ -124,7 +125,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         byte[] bytes = new byte[LENGTH];
         long bits = 0;
         for (int i = 0; i < TEXT_LENGTH; i++) {
-            int value = ALPHABET.indexOf(text.charAt(i));
+            int value = digit(text.charAt(i));
             if (value < 0) {
                 throw new MalformedTransactionIdException(
                         "A transaction id has only the characters 0-9 and a-v; the one at position " + i + " is not");
@@ -138,6 +139,23 @@ public final class TransactionId implements Comparable<TransactionId> {
             }
         }
         return bytes;
+    }
+
+    /** Whether this has the length and the characters of the text form; it may still be no id. */
+    public static boolean looksLikeOne(String text) {
+        boolean fits = text.length() == TEXT_LENGTH;
+        for (int i = 0; fits && i < TEXT_LENGTH; i++) {
+            fits = digit(text.charAt(i)) >= 0;
+        }
+        return fits;
+    }
+
+    /** The place of a character in the alphabet, or -1. */
+    private static int digit(char c) {
+        if (c >= '0' && c <= '9') {
+            return c - '0';
+        }
+        return c >= 'a' && c <= 'v' ? c - 'a' + 10 : -1;
     }
 
     private static String toText(byte[] bytes) {
@@ -213,7 +231,7 @@ public final class TransactionId implements Comparable<TransactionId> {
 
     @Override
     public int hashCode() {
-        return Arrays.hashCode(new int[] {birthTerm, sequence, mac});
+        return 31 * (31 * (31 + birthTerm) + sequence) + mac;
     }
 
     /** The text form, 40 characters. */

@@ -56,7 +56,8 @@ final class ParticipantClient implements AutoCloseable {
     private final Credentials credentials;
     private final Executor executor;
     private final ScheduledExecutorService timer;
-    private final HttpClient http;
+    private final HttpClient plain;
+    private final HttpClient secure;
 
     /**
      * A client.
@@ -82,12 +83,16 @@ final class ParticipantClient implements AutoCloseable {
         }
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .connectTimeout(settings.connectTimeout())
-                .followRedirects(HttpClient.Redirect.NEVER)
-                .executor(executor);
+                .followRedirects(HttpClient.Redirect.NEVER);
         if (tls != null) {
             builder.sslContext(tls);
         }
-        http = builder.build();
+        // Handing an answer from thread to thread costs more than reading it; only TLS is work for several.
+        plain = builder.version(HttpClient.Version.HTTP_1_1)
+                .executor(Runnable::run)
+                .build();
+        // On clear text, HTTP/2 would cost an upgrade; under TLS the handshake settles the version.
+        secure = builder.version(HttpClient.Version.HTTP_2).executor(executor).build();
     }
 
     /**
@@ -110,6 +115,7 @@ final class ParticipantClient implements AutoCloseable {
             return CompletableFuture.completedFuture(
                     DeliveryResult.failed(Result.FORBIDDEN, "is not a URL that can be called"));
         }
+        HttpClient http = "https".equalsIgnoreCase(request.uri().getScheme()) ? secure : plain;
         CompletableFuture<HttpResponse<byte[]>> exchange = http.sendAsync(
                 request, head -> new BoundedBody(settings.answerSize().toBytes()));
         // The client's own time limit ends with the headers; this one holds for the body too.
@@ -124,11 +130,7 @@ final class ParticipantClient implements AutoCloseable {
     }
 
     private HttpRequest request(String endpoint, List<Message> messages, byte[] body) {
-        URI uri = URI.create(endpoint);
-        // On clear text, HTTP/2 would cost an upgrade; under TLS the handshake settles the version.
-        boolean secure = "https".equalsIgnoreCase(uri.getScheme());
-        HttpRequest.Builder request = HttpRequest.newBuilder(uri)
-                .version(secure ? HttpClient.Version.HTTP_2 : HttpClient.Version.HTTP_1_1)
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(endpoint))
                 .header("Content-Type", "application/json")
                 .header("Accept", "application/json")
                 .header("User-Agent", "assent-coordinator")
@@ -220,6 +222,7 @@ final class ParticipantClient implements AutoCloseable {
     /** Ends the requests that are under way; their futures are completed as failed or not at all. */
     @Override
     public void close() {
-        http.shutdownNow();
+        plain.shutdownNow();
+        secure.shutdownNow();
     }
 }

@@ -43,7 +43,7 @@ final class AnswerWriter {
 
     /** A body that is no problem. */
     ResponseEntity<?> ok(HttpStatus status, Object body, Group group) {
-        return ResponseEntity.status(status).headers(headers(group)).body(body);
+        return new ResponseEntity<>(body, headers(group), status);
     }
 
     /** A problem of a transaction. */

@@ -45,10 +45,7 @@ final class BeginReader {
         Protocol protocol =
                 errors.constant(body.protocol(), Protocol.class, Arrays.asList(Protocol.values()), "protocol");
         Duration timeout = errors.duration(body.timeout(), limits.timeout(), "timeout");
-        errors.require(
-                timeout.compareTo(limits.timeoutMin()) >= 0 && timeout.compareTo(limits.timeoutMax()) <= 0,
-                "timeout",
-                "must lie between " + limits.timeoutMin() + " and " + limits.timeoutMax());
+        errors.requireBetween(timeout, limits.timeoutMin(), limits.timeoutMax(), "timeout");
         errors.requireLength(body.name(), limits.name(), "name");
         errors.requireLength(body.initiator(), limits.initiator(), "initiator");
         SortedMap<String, String> labels = labels(body.labels(), errors);

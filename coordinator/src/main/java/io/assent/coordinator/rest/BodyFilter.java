@@ -31,9 +31,10 @@ final class BodyFilter extends OncePerRequestFilter {
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
-        byte[] body = request.getContentLengthLong() > limit
-                ? null
-                : request.getInputStream().readNBytes(limit + 1);
+        long length = request.getContentLengthLong();
+        // Asking for more than there is would cost each request a buffer of 16 KB.
+        byte[] body =
+                length > limit ? null : request.getInputStream().readNBytes(length < 0 ? limit + 1 : (int) length);
         if (body == null || body.length > limit) {
             problems.resolveException(
                     request,

@@ -47,10 +47,7 @@ final class DecisionReader {
         Group.Await await =
                 errors.constant(body.getAwait(), Group.Await.class, Arrays.asList(Group.Await.values()), "await");
         Duration wait = errors.duration(body.getWait(), limits.waitDefault(), "wait");
-        errors.require(
-                !wait.isNegative() && wait.compareTo(limits.waitMax()) <= 0,
-                "wait",
-                "must lie between PT0S and " + limits.waitMax());
+        errors.requireBetween(wait, Duration.ZERO, limits.waitMax(), "wait");
         List<CommitMember> members = members(body.getBranches(), errors);
         errors.throwIfAny();
         return new CommitTerms(members, await == null ? Group.Await.COMPLETION : await, wait);

@@ -35,7 +35,16 @@ public final class FieldErrors {
     /** Notes a text that is longer than allowed. */
     void requireLength(@Nullable String text, int longest, String field) {
         int length = text == null ? 0 : text.codePointCount(0, text.length());
-        require(length <= longest, field, "has " + length + " characters and may have " + longest);
+        if (length > longest) {
+            add(field, "has " + length + " characters and may have " + longest);
+        }
+    }
+
+    /** Notes a duration that is shorter or longer than allowed. */
+    void requireBetween(Duration duration, Duration shortest, Duration longest, String field) {
+        if (duration.compareTo(shortest) < 0 || duration.compareTo(longest) > 0) {
+            add(field, "must lie between " + shortest + " and " + longest);
+        }
     }
 
     /** Notes a URL that may not be called. */

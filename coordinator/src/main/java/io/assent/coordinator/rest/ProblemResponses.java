@@ -41,7 +41,7 @@ final class ProblemResponses {
             headers.set(HttpHeaders.RETRY_AFTER, ThreadLocalRandom.current().nextBoolean() ? "1" : "2");
         }
         headers.setContentType(MediaType.APPLICATION_PROBLEM_JSON);
-        return ResponseEntity.status(status).headers(headers).body(problem.toView(instance));
+        return new ResponseEntity<>(problem.toView(instance), headers, status);
     }
 
     /**

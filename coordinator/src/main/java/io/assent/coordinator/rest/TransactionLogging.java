@@ -1,9 +1,9 @@
 package io.assent.coordinator.rest;
 
+import io.assent.protocol.TransactionId;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.stereotype.Component;
@@ -17,7 +17,6 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 final class TransactionLogging implements HandlerInterceptor, WebMvcConfigurer {
 
     private static final String TRANSACTION = "transaction";
-    private static final Pattern ID = Pattern.compile("[0-9a-v]{40}");
 
     @Override
     public void addInterceptors(InterceptorRegistry registry) {
@@ -35,7 +34,7 @@ final class TransactionLogging implements HandlerInterceptor, WebMvcConfigurer {
 
     /** From now on the lines of this thread are about this transaction, if that is an id. */
     static void begin(@Nullable String id) {
-        if (id != null && ID.matcher(id).matches()) {
+        if (id != null && TransactionId.looksLikeOne(id)) {
             MDC.put(TRANSACTION, id);
         }
     }

@@ -28,6 +28,9 @@ public final class GroupChoice {
      * leader is known; else any.
      */
     public int withoutKey() {
+        if (layout.groups().size() == 1) {
+            return 0;
+        }
         List<Group> hosted = List.copyOf(groups.all());
         return hosted.stream()
                 .filter(group -> group.leadership().ready())

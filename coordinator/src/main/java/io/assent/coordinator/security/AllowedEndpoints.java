@@ -6,6 +6,8 @@ import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +18,16 @@ public class AllowedEndpoints {
 
     private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.0/8", "::1");
 
+    /** As many URLs as there are lanes by default. */
+    private static final int REMEMBERED = 1_024;
+
+    /** A longer URL is judged each time, so that what is remembered stays small. */
+    private static final int LONGEST_REMEMBERED = 1_024;
+
     private final List<HostRule> rules;
+
+    /** Every commit names the same few URLs, and the rules never change. */
+    private final Set<String> allowed = ConcurrentHashMap.newKeySet();
 
     /** Why a URL is refused. */
     public enum Refusal {
@@ -54,6 +65,20 @@ public class AllowedEndpoints {
      * @return why it is refused, or nothing when it may be called
      */
     public Optional<Refused> refuses(String url) {
+        if (allowed.contains(url)) {
+            return Optional.empty();
+        }
+        Optional<Refused> refused = judge(url);
+        if (refused.isEmpty() && url.length() <= LONGEST_REMEMBERED) {
+            if (allowed.size() >= REMEMBERED) {
+                allowed.clear();
+            }
+            allowed.add(url);
+        }
+        return refused;
+    }
+
+    private Optional<Refused> judge(String url) {
         URI uri;
         try {
             uri = new URI(url);

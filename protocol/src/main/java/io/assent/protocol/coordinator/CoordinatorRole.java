@@ -74,8 +74,11 @@ public interface CoordinatorRole {
 
     /** The member with this participant id, or nothing. */
     default Optional<Member> member(String participant) {
-        return members().stream()
-                .filter(m -> m.participant().equals(participant))
-                .findFirst();
+        for (Member member : members()) {
+            if (member.participant().equals(participant)) {
+                return Optional.of(member);
+            }
+        }
+        return Optional.empty();
     }
 }

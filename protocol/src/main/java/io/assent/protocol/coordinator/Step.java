@@ -3,7 +3,10 @@ package io.assent.protocol.coordinator;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.state.LogRecord;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,17 +43,31 @@ public record Step(
             CoordinatorRole next,
             List<LogRecord.OfTransaction> append,
             @Nullable RequestRefusal refusal) {
-        List<Message> known = before.owed();
-        List<Message> send = next.owed().stream()
-                .filter(message -> known.stream().noneMatch(earlier -> sameMatter(earlier, message)))
-                .toList();
-        List<ReplicaRequest> asked = before.asked();
-        List<ReplicaRequest> ask =
-                next.asked().stream().filter(one -> !asked.contains(one)).toList();
-        return new Step(next, append, send, ask, refusal);
+        List<ReplicaRequest> ask = next.asked();
+        if (!ask.isEmpty()) {
+            List<ReplicaRequest> asked = before.asked();
+            ask = ask.stream().filter(one -> !asked.contains(one)).toList();
+        }
+        return new Step(next, append, newlyOwed(before, next), ask, refusal);
     }
 
-    private static boolean sameMatter(Message one, Message other) {
-        return one.getClass() == other.getClass() && one.branch().equals(other.branch());
+    private static List<Message> newlyOwed(CoordinatorRole before, CoordinatorRole next) {
+        List<Message> owed = next.owed();
+        List<Message> known = owed.isEmpty() ? List.of() : before.owed();
+        if (known.isEmpty()) {
+            return owed;
+        }
+        Set<Matter> matters = HashSet.newHashSet(known.size());
+        known.forEach(message -> matters.add(Matter.of(message)));
+        List<Message> send = new ArrayList<>(owed);
+        send.removeIf(message -> matters.contains(Matter.of(message)));
+        return List.copyOf(send);
+    }
+
+    /** What makes two messages the same debt. */
+    private record Matter(Class<?> type, String branch) {
+        static Matter of(Message message) {
+            return new Matter(message.getClass(), message.branch());
+        }
     }
 }

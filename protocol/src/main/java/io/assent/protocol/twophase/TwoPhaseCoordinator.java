@@ -16,8 +16,10 @@ import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,11 +126,7 @@ public record TwoPhaseCoordinator(
             return owed(standing);
         }
         return switch (phase) {
-            case PREPARING ->
-                members.stream()
-                        .filter(m -> m.vote() == null)
-                        .map(this::prepare)
-                        .toList();
+            case PREPARING -> toEach(m -> m.vote() == null, this::prepare);
             // Aborted from memory: nothing of it was ever dispatched, so nobody else can decide it.
             case ABORTING -> aborts();
             default -> List.of();
@@ -138,10 +136,9 @@ public record TwoPhaseCoordinator(
     /** What a fact of the log owes: COMMIT, and ABORT of a dispatched transaction, are made here alone (L6). */
     private List<Message> owed(ApplyResult standing) {
         if (standing == Known.COMMITTED) {
-            return unacknowledged()
-                    .filter(m -> m.vote() == Vote.YES)
-                    .<Message>map(m -> new Message.Commit(id(), m.participant(), origin.term(), members))
-                    .toList();
+            return toEach(
+                    m -> m.vote() == Vote.YES && !hasAcknowledged(m),
+                    m -> new Message.Commit(id(), m.participant(), origin.term(), members));
         }
         if (standing == Known.ABORTED || standing == Known.DEAD) {
             return phase == Phase.ABORTING ? aborts() : List.of();
@@ -153,10 +150,9 @@ public record TwoPhaseCoordinator(
     }
 
     private List<Message> aborts() {
-        return unacknowledged()
-                .filter(m -> m.vote() != Vote.NO && m.vote() != Vote.READ_ONLY)
-                .<Message>map(m -> new Message.Abort(id(), m.participant(), origin.term()))
-                .toList();
+        return toEach(
+                m -> m.vote() != Vote.NO && m.vote() != Vote.READ_ONLY && !hasAcknowledged(m),
+                m -> new Message.Abort(id(), m.participant(), origin.term()));
     }
 
     private Message prepare(Member m) {
@@ -170,7 +166,18 @@ public record TwoPhaseCoordinator(
                 : new Message.CommitOnePhase(id(), m.participant(), origin.term(), m.token(), m.calls());
     }
 
-    private Stream<Member> unacknowledged() {
-        return members.stream().filter(m -> !progress.acknowledged().contains(m.participant()));
+    private boolean hasAcknowledged(Member m) {
+        return progress.acknowledged().contains(m.participant());
+    }
+
+    /** Without a stream, which at every step would cost more than the messages. */
+    private List<Message> toEach(Predicate<Member> concerned, Function<Member, Message> message) {
+        List<Message> messages = new ArrayList<>(members.size());
+        for (Member m : members) {
+            if (concerned.test(m)) {
+                messages.add(message.apply(m));
+            }
+        }
+        return messages;
     }
 }
