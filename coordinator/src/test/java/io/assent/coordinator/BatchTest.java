@@ -76,6 +76,30 @@ class BatchTest {
     }
 
     @Test
+    void eachRequestWaitsAsLongAsItAsks() {
+        TransactionId id = group.issue();
+        group.shows(FakeGroup.transaction(id, Transaction.State.PREPARING, null));
+        String commit = "{'transaction':'" + id + "','commit':{'wait':";
+
+        Api.Reply reply = api.post(PATH, "{'requests':[" + commit + "'PT0S'}}," + commit + "'PT0.3S'}}]}");
+
+        assertThat(lines(reply).values().stream()
+                        .map(line -> line.path("status").asInt()))
+                .containsExactly(202, 202);
+        assertThat(group.asked()).hasSize(2);
+    }
+
+    @Test
+    void whatMeetsAChangeOfLeaderIsAskedAgain() {
+        group.answers(LeaderAnswer.Plain.LEADER_CHANGED);
+
+        JsonNode line = lines(api.post(PATH, begins(1))).get(0);
+
+        assertThat(line.at("/problem/type").asString()).isEqualTo(ProblemType.NO_QUORUM.urn());
+        assertThat(group.asked()).hasSizeGreaterThan(1);
+    }
+
+    @Test
     void saysWhenToRepeatWhatFoundNoRoom() {
         group.answers(LeaderAnswer.Plain.OVERLOADED);
 

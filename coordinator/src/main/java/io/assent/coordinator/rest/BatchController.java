@@ -1,15 +1,12 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.AccessRules;
 import io.assent.coordinator.security.Caller;
-import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
-import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
-import io.assent.protocol.api.ProblemView;
-import io.assent.protocol.api.TransactionView;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.Schema;
@@ -18,26 +15,18 @@ import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
-import org.springframework.http.ResponseEntity;
 import org.springframework.http.server.PathContainer;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * {@code POST /v1/batch}: begins, commits and aborts that come up at the same time at one client share a request, which costs
- * more than any of them. Each is answered by its own controller, on a thread of its own, and as soon as it is ready.
+ * more than any of them. Each is answered by its own controller, as soon as it is ready.
  */
 @RestController
 @Tag(name = "transactions")
@@ -55,12 +44,14 @@ final class BatchController {
     private final BeginController begins;
     private final DecisionController decisions;
     private final ProblemResponses problems;
-    private final JsonMapper json = RestJson.STRICT;
+    private final LeaderRouting routing;
 
-    BatchController(BeginController begins, DecisionController decisions, ProblemResponses problems) {
+    BatchController(
+            BeginController begins, DecisionController decisions, ProblemResponses problems, LeaderRouting routing) {
         this.begins = begins;
         this.decisions = decisions;
         this.problems = problems;
+        this.routing = routing;
     }
 
     @PostMapping("/v1/batch")
@@ -85,17 +76,15 @@ final class BatchController {
             HttpServletResponse response)
             throws IOException {
         List<BatchRequest.Item> items = check(body);
-        IncomingRequest whole = IncomingRequest.of(request);
         Caller caller = Caller.of(request);
-        BlockingQueue<BatchAnswer> ready = new LinkedBlockingQueue<>();
-        for (int i = 0; i < items.size(); i++) {
-            int place = i;
-            Thread.startVirtualThread(() -> ready.add(answer(place, items.get(place), whole, caller)));
+        BatchResponse answers = new BatchResponse(routing, problems, IncomingRequest.of(request));
+        for (BatchRequest.Item item : items) {
+            String path = path(item);
+            answers.add(item, path, () -> call(item, path, caller));
         }
         response.setContentType(MediaType.APPLICATION_NDJSON_VALUE);
         response.setHeader(DO_NOT_BUFFER, "no");
-        response.flushBuffer(); // Who has more to send may do so now.
-        write(items.size(), ready, response.getOutputStream());
+        answers.writeTo(response.getOutputStream());
     }
 
     private static List<BatchRequest.Item> check(@Nullable BatchRequest body) {
@@ -119,43 +108,13 @@ final class BatchController {
             errors.add(field, "must be a request and is null");
             return;
         }
-        long kinds = Stream.of(item.begin(), item.commit(), item.abort())
-                .filter(Objects::nonNull)
-                .count();
+        int kinds = (item.begin() == null ? 0 : 1) + (item.commit() == null ? 0 : 1) + (item.abort() == null ? 0 : 1);
         errors.require(kinds == 1, field, "must have one of begin, commit and abort");
         errors.require(
                 item.begin() == null || item.transaction() == null, field + ".transaction", "is of no use at begin");
         errors.require(
                 item.begin() != null || item.transaction() != null, field + ".transaction", "must be a transaction id");
         errors.require(item.begin() != null || item.key() == null, field + ".key", "is for begin only");
-    }
-
-    private void write(int count, BlockingQueue<BatchAnswer> ready, OutputStream out) throws IOException {
-        try {
-            for (int written = 0; written < count; written++) {
-                BatchAnswer next = ready.poll();
-                if (next == null) {
-                    out.flush();
-                    next = ready.take();
-                }
-                out.write(json.writeValueAsBytes(next));
-                out.write('\n');
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("Interrupted while requests of a batch were worked on", e);
-        }
-    }
-
-    private BatchAnswer answer(int place, BatchRequest.Item item, IncomingRequest whole, Caller caller) {
-        String path = path(item);
-        TransactionLogging.begin(item.transaction());
-        try {
-            AccessRules.require(caller, "POST", route(item));
-            return read(place, answer(item, path, whole, caller));
-        } catch (RuntimeException e) {
-            return read(place, problems.of(e, "POST", path));
-        }
     }
 
     private static String path(BatchRequest.Item item) {
@@ -170,38 +129,14 @@ final class BatchController {
         return item.begin() != null ? BEGIN : item.commit() != null ? COMMIT : ABORT;
     }
 
-    private ResponseEntity<?> answer(BatchRequest.Item item, String path, IncomingRequest whole, Caller caller) {
-        String id = Objects.requireNonNullElse(item.transaction(), "");
+    private LeaderCall call(BatchRequest.Item item, String path, Caller caller) {
+        AccessRules.require(caller, "POST", route(item));
         if (item.begin() != null) {
-            List<String> keys = Optional.ofNullable(item.key()).stream().toList();
-            return begins.begin(item.begin(), keys, caller, whole.part(path, item.key(), () -> bytes(item.begin())));
+            return begins.call(item.begin(), item.key() == null ? List.of() : List.of(item.key()), caller, path);
         }
+        String id = Objects.requireNonNullElse(item.transaction(), "");
         return item.commit() != null
-                ? decisions.commit(id, item.commit(), whole.part(path, null, () -> bytes(item.commit())))
-                : decisions.abort(id, item.abort(), whole.part(path, null, () -> bytes(item.abort())));
-    }
-
-    private byte[] bytes(@Nullable Object body) {
-        return json.writeValueAsBytes(body);
-    }
-
-    /** The line of an answer; that of another node comes as it was written. */
-    private BatchAnswer read(int place, ResponseEntity<?> answer) {
-        HttpHeaders headers = answer.getHeaders();
-        Object body = answer.getBody();
-        boolean elsewhere = body instanceof byte[];
-        if (body instanceof byte[] written) {
-            boolean refused = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
-            body = refused
-                    ? json.readValue(written, ProblemView.class)
-                    : json.readValue(written, TransactionView.class);
-        }
-        return new BatchAnswer(
-                place,
-                answer.getStatusCode().value(),
-                headers.getFirst(HttpHeaders.RETRY_AFTER),
-                elsewhere ? headers.getFirst(Headers.LEADER) : null,
-                body instanceof TransactionView transaction ? transaction : null,
-                body instanceof ProblemView problem ? problem : null);
+                ? decisions.commitCall(id, item.commit(), path)
+                : decisions.abortCall(id, item.abort(), path);
     }
 }

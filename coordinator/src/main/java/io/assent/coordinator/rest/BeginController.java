@@ -19,7 +19,6 @@ import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.responses.ApiResponse;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -42,18 +41,21 @@ final class BeginController {
     private final BeginReader reader;
     private final LimitProperties limits;
     private final AnswerWriter answers;
+    private final Admission admission;
 
     BeginController(
             GroupChoice groups,
             LeaderRouting routing,
             BeginReader reader,
             LimitProperties limits,
-            AnswerWriter answers) {
+            AnswerWriter answers,
+            Admission admission) {
         this.groups = groups;
         this.routing = routing;
         this.reader = reader;
         this.limits = limits;
         this.answers = answers;
+        this.admission = admission;
     }
 
     @PostMapping("/v1/transactions")
@@ -84,13 +86,13 @@ final class BeginController {
 
     /** Begins a transaction; {@code keys} are the idempotency keys of the request. */
     ResponseEntity<?> begin(@Nullable BeginRequest body, List<String> keys, Caller caller, IncomingRequest request) {
-        BeginTerms terms = reader.read(body, keys, caller);
-        BeginTerms.Key key = terms.key();
-        int home = key == null ? groups.withoutKey() : groups.forKey(key.value());
-        return routing.atLeader(home, request, Duration.ZERO, group -> begin(terms, group, request.path()));
+        return call(body, keys, caller, request.path()).await(routing, request);
     }
 
-    private Optional<ResponseEntity<?>> begin(BeginTerms terms, Group group, String path) {
+    /** Checks a request to begin. */
+    LeaderCall call(@Nullable BeginRequest body, List<String> keys, Caller caller, String path) {
+        BeginTerms terms = reader.read(body, keys, caller);
+        admission.admit();
         BeginTerms.Key key = terms.key();
         Group.Begin begin = new Group.Begin(
                 terms.protocol(),
@@ -98,7 +100,13 @@ final class BeginController {
                 new Transaction.Description(terms.name(), terms.initiator(), terms.labels()),
                 key == null ? null : key.value(),
                 key == null ? null : key.digest());
-        return Waiting.on(group.begin(begin), limits.waitDefault()).flatMap(answer -> answer(answer, group, path));
+        return new LeaderCall(
+                key == null ? groups.withoutKey() : groups.forKey(key.value()),
+                Duration.ZERO,
+                limits::waitDefault,
+                group -> group.begin(begin),
+                (answer, group) -> answer.flatMap(known -> answer(known, group, path)),
+                Optional::empty);
     }
 
     private Optional<ResponseEntity<?>> answer(LeaderAnswer answer, Group group, String path) {
@@ -122,10 +130,9 @@ final class BeginController {
     private ResponseEntity<?> begun(LeaderAnswer.Shown shown, Group group, String path) {
         HttpHeaders headers = answers.headers(group);
         if (shown.created()) {
-            headers.setLocation(URI.create(path + "/" + shown.transaction().id()));
+            headers.set(HttpHeaders.LOCATION, path + "/" + shown.transaction().id());
         }
-        return ResponseEntity.status(shown.created() ? HttpStatus.CREATED : HttpStatus.OK)
-                .headers(headers)
-                .body(Views.of(shown.transaction()));
+        return new ResponseEntity<>(
+                Views.of(shown.transaction()), headers, shown.created() ? HttpStatus.CREATED : HttpStatus.OK);
     }
 }

@@ -5,7 +5,6 @@ import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.NoLeaderException;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.AbortRequest;
@@ -20,6 +19,8 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -77,23 +78,18 @@ final class DecisionController {
 
     /** Commits a transaction, if all its branches can. */
     ResponseEntity<?> commit(String id, @Nullable CommitRequest body, IncomingRequest request) {
+        return commitCall(id, body, request.path()).await(routing, request);
+    }
+
+    /** Checks a request to commit. */
+    LeaderCall commitCall(String id, @Nullable CommitRequest body, String path) {
         TransactionId transaction = ids.read(id);
         CommitTerms terms = reader.commit(body);
-        Decision decision = new Decision(transaction, request.path(), this::committed);
-        long end = System.nanoTime() + terms.waitFor().toNanos();
-        try {
-            return routing.atLeader(
-                    transaction.group(),
-                    request,
-                    terms.waitFor(),
-                    group -> decide(
-                            decision,
-                            group,
-                            group.commit(transaction, terms.members(), terms.await()),
-                            leftUntil(end)));
-        } catch (NoLeaderException e) {
-            return withoutLeader(decision, decidedHere.commit(transaction, terms.members()), e);
-        }
+        return call(
+                new Decision(transaction, path, this::committed),
+                terms.waitFor(),
+                group -> group.commit(transaction, terms.members(), terms.await()),
+                () -> decidedHere.commit(transaction, terms.members()));
     }
 
     private ResponseEntity<?> committed(Transaction transaction, Group group, String path) {
@@ -126,23 +122,18 @@ final class DecisionController {
 
     /** Aborts a transaction, if it has not committed. */
     ResponseEntity<?> abort(String id, @Nullable AbortRequest body, IncomingRequest request) {
+        return abortCall(id, body, request.path()).await(routing, request);
+    }
+
+    /** Checks a request to abort. */
+    LeaderCall abortCall(String id, @Nullable AbortRequest body, String path) {
         TransactionId transaction = ids.read(id);
         AbortTerms terms = reader.abort(transaction, body);
-        Decision decision = new Decision(transaction, request.path(), this::aborted);
-        long end = System.nanoTime() + limits.waitDefault().toNanos();
-        try {
-            return routing.atLeader(
-                    transaction.group(),
-                    request,
-                    limits.waitDefault(),
-                    group -> decide(
-                            decision,
-                            group,
-                            group.abort(transaction, terms.reason(), terms.members()),
-                            leftUntil(end)));
-        } catch (NoLeaderException e) {
-            return withoutLeader(decision, decidedHere.abort(transaction), e);
-        }
+        return call(
+                new Decision(transaction, path, this::aborted),
+                limits.waitDefault(),
+                group -> group.abort(transaction, terms.reason(), terms.members()),
+                () -> decidedHere.abort(transaction));
     }
 
     private ResponseEntity<?> aborted(Transaction transaction, Group group, String path) {
@@ -165,19 +156,26 @@ final class DecisionController {
         ResponseEntity<?> of(Transaction transaction, Group group, String path);
     }
 
+    private LeaderCall call(
+            Decision decision,
+            Duration patience,
+            Function<Group, CompletableFuture<LeaderAnswer>> question,
+            Supplier<Optional<DecidedHere.Decided>> decided) {
+        long end = System.nanoTime() + patience.toNanos();
+        return new LeaderCall(
+                decision.id().group(),
+                patience,
+                () -> Duration.ofNanos(Math.max(0, end - System.nanoTime())),
+                question,
+                (answer, group) -> respond(answer, decision, group),
+                () -> decided.get().flatMap(known -> write(known.answer(), decision, known.group())));
+    }
+
     /** When the time to wait is over, the answer is how the transaction stands. */
-    private Optional<ResponseEntity<?>> decide(
-            Decision decision, Group group, CompletableFuture<LeaderAnswer> asked, Duration waitFor) {
-        Optional<LeaderAnswer> answer = Waiting.on(asked, waitFor);
+    private Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> answer, Decision decision, Group group) {
         return answer.or(() -> Optional.ofNullable(group.show(decision.id()))
                         .map(shown -> new LeaderAnswer.Shown(shown, false)))
                 .flatMap(known -> write(known, decision, group));
-    }
-
-    private ResponseEntity<?> withoutLeader(
-            Decision decision, Optional<DecidedHere.Decided> decided, NoLeaderException none) {
-        return decided.flatMap(known -> write(known.answer(), decision, known.group()))
-                .orElseThrow(() -> none);
     }
 
     private Optional<ResponseEntity<?>> write(LeaderAnswer answer, Decision decision, Group group) {
@@ -189,9 +187,5 @@ final class DecisionController {
             case LeaderAnswer.KeyTaken taken -> throw new IllegalStateException("A decision has no key");
             case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("A decision is no barrier");
         };
-    }
-
-    private static Duration leftUntil(long end) {
-        return Duration.ofNanos(Math.max(0, end - System.nanoTime()));
     }
 }

@@ -87,6 +87,11 @@ public final class LeaderRouting {
         }
     }
 
+    /** The group, if this node leads it and is ready to answer. */
+    public Optional<Group> ledHere(int group) {
+        return groups.group(group).filter(hosted -> hosted.leadership().ready());
+    }
+
     /** Base URL of the node that leads the group, where that is known. */
     public Optional<String> leaderUrl(int group) {
         Optional<Group> hosted = groups.group(group);

@@ -1,0 +1,119 @@
+package io.assent.coordinator.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** When a node takes no new transactions, on the test's clock. */
+class AdmissionTest {
+
+    private static final int WHEN_BUSY = 40;
+    private static final int PLACES = 128;
+    private static final long HEAP = 64 << 20;
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    private final Admission admission = new Admission(WHEN_BUSY, HEAP, nanos::get, meters);
+    private final CompletableFuture<Boolean> participant = new CompletableFuture<>();
+    private final AtomicInteger started = new AtomicInteger();
+
+    @AfterEach
+    void answer() {
+        participant.complete(true);
+    }
+
+    private void commitsWait(int count) {
+        int expected = Math.min(PLACES, started.get() + count);
+        Executor server = admission.watching(Thread::startVirtualThread);
+        for (int i = 0; i < count; i++) {
+            server.execute(() -> {
+                started.incrementAndGet();
+                participant.join();
+            });
+        }
+        await().until(() -> started.get() == expected);
+    }
+
+    private void hundredRequestsQueueFor(Duration time) {
+        List<Runnable> queued = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            admission.watching(queued::add).execute(() -> {});
+        }
+        nanos.addAndGet(time.toNanos());
+        queued.forEach(Runnable::run);
+    }
+
+    private void assertAdmits() {
+        assertThatCode(admission::admit).doesNotThrowAnyException();
+    }
+
+    private double inProgress() {
+        return meters.get("assent.admission.requests").gauge().value();
+    }
+
+    @Test
+    void fewCallersAreAdmittedHoweverSlowTheNodeIs() {
+        commitsWait(WHEN_BUSY);
+        hundredRequestsQueueFor(Duration.ofSeconds(5));
+
+        assertAdmits();
+    }
+
+    @Test
+    void aSlowParticipantAndABurstAreNoOverload() {
+        commitsWait(2 * WHEN_BUSY);
+        hundredRequestsQueueFor(Duration.ofMillis(50));
+
+        assertAdmits();
+    }
+
+    @Test
+    void manyRequestsAndAStandingQueueAreRefusedUntilItIsGone() {
+        commitsWait(WHEN_BUSY + 1);
+        hundredRequestsQueueFor(Duration.ofSeconds(1));
+        assertThatThrownBy(admission::admit).hasMessageContaining("41 requests in progress and no processor time");
+
+        nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+        assertAdmits();
+        assertThat(meters.get("assent.admission.refused").counter().count()).isEqualTo(1);
+    }
+
+    @Test
+    void whatTheHeapHasNoPlaceForWaitsAndIsNotLost() {
+        commitsWait(PLACES + 50);
+        assertThatThrownBy(admission::admit).hasMessageContaining("no heap");
+        assertThat(started).hasValue(PLACES);
+
+        answer();
+        await().until(() -> inProgress() == 0);
+        assertThat(started).hasValue(PLACES + 50);
+        assertAdmits();
+    }
+
+    @Test
+    void aRequestThatFailsIsNotCountedAnyMore() {
+        Executor closed = admission.watching(request -> {
+            throw new RejectedExecutionException();
+        });
+        assertThatThrownBy(() -> closed.execute(() -> {})).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> admission.watching(Runnable::run).execute(() -> {
+                    throw new IllegalStateException();
+                }))
+                .isInstanceOf(IllegalStateException.class);
+
+        assertThat(inProgress()).isZero();
+    }
+}
