@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
+import io.assent.participant.initiator.BatchCollector.Waiting;
 import io.assent.participant.initiator.CoordinatorHttp.Answer;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
@@ -14,21 +15,17 @@ import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
@@ -36,21 +33,14 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Sends begins, commits and aborts of this service together when many come up at once: a request costs a coordinator more
- * than what it asks for. While there are few each goes by itself, and nothing ever waits for company: what has come while a
- * batch was on its way is the next one. Safe for use by several threads.
+ * than what it asks for. While there are few each goes by itself, at once; of many, {@link BatchCollector} makes batches. Safe for use by several threads.
  */
 final class Batches {
 
     private static final JsonMapper JSON = CoordinatorHttp.mapper();
 
-    /** So many requests at a time are sent by themselves. */
-    private static final int FEW = 4;
-
-    /** No coordinator takes more in one batch. */
-    private static final int MOST = 256;
-
-    /** Batches on their way to a coordinator, of which it has not said yet that they have arrived. */
-    private static final int UNDER_WAY = 1;
+    /** After how long without a batch the thread ends that sends them. */
+    private static final long IDLE_SECONDS = 10;
 
     /** How long a coordinator that takes no batches, because it is of an older version, is not asked again. */
     private static final Duration REST = Duration.ofMinutes(1);
@@ -73,39 +63,48 @@ final class Batches {
      */
     Answer<TransactionView> send(URI coordinator, String path, Object body, BatchRequest.Item item) {
         Line line = lines.computeIfAbsent(coordinator, Line::new);
-        URI url = URI.create(coordinator + path);
+        String url = coordinator + path;
         try {
-            if (line.callers.incrementAndGet() > FEW && line.takesBatches()) {
+            if (line.queue.enter() && line.takesBatches()) {
                 Optional<BatchAnswer> answer = line.send(item, url);
                 if (answer.isPresent()) {
                     return read(answer.get(), url);
                 }
             }
-            return http.send(HttpMethod.POST, url, body, TransactionView.class);
+            return http.send(HttpMethod.POST, URI.create(url), body, TransactionView.class);
         } finally {
-            line.callers.decrementAndGet();
+            line.queue.leave();
         }
     }
 
-    private static Answer<TransactionView> read(BatchAnswer answer, URI url) {
+    private static Answer<TransactionView> read(BatchAnswer answer, String url) {
         if (answer.transaction() != null) {
             return new Answer<>(answer.transaction(), CoordinatorHttp.url(answer.leader()));
         }
         if (answer.problem() != null) {
-            throw CoordinatorHttp.refusal(HttpMethod.POST, url, answer.problem(), answer.retryAfter());
+            throw CoordinatorHttp.refusal(HttpMethod.POST, URI.create(url), answer.problem(), answer.retryAfter());
         }
         throw new NoAnswerException(url + ": an empty answer", Duration.ZERO, null);
     }
 
-    /** A request that waits for its answer; an empty one: it was not taken, and is to be sent alone. */
-    private record Waiting(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> answer) {}
-
     /** What goes to one coordinator. */
     private final class Line {
         private final URI batch;
-        private final AtomicInteger callers = new AtomicInteger();
-        private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
-        private final Semaphore places = new Semaphore(UNDER_WAY);
+        private final BatchCollector queue = new BatchCollector();
+
+        /** Has one task at most. No virtual thread: callers that pin their carriers would wait for it in vain. */
+        private final Executor sender = new ThreadPoolExecutor(
+                0,
+                1,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                Thread.ofPlatform()
+                        .name("assent-batches")
+                        .daemon()
+                        .inheritInheritableThreadLocals(false)
+                        .factory());
+
         private volatile Deadline rest = Deadline.in(Duration.ZERO);
 
         Line(URI coordinator) {
@@ -116,48 +115,37 @@ final class Batches {
             return rest.isOver();
         }
 
-        Optional<BatchAnswer> send(BatchRequest.Item item, URI url) {
+        Optional<BatchAnswer> send(BatchRequest.Item item, String url) {
             Waiting waiting = new Waiting(item, new CompletableFuture<>());
-            queue.add(waiting);
-            sendWhatWaits();
+            if (queue.add(waiting)) {
+                sender.execute(this::sendWhatWaits);
+            }
             try {
-                return waiting.answer().get(http.requestTimeout().toNanos(), TimeUnit.NANOSECONDS);
-            } catch (TimeoutException e) {
-                throw new NoAnswerException(url + ": no answer in time", Duration.ZERO, e);
-            } catch (ExecutionException e) {
-                throw new NoAnswerException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new NoAnswerException(url + ": the thread was interrupted", Duration.ZERO, e);
+                return CoordinatorHttp.await(waiting.answer(), http.requestTimeout(), url);
+            } finally {
+                if (!waiting.answer().isDone()) {
+                    queue.withdraw(waiting);
+                }
             }
         }
 
-        /** Sends a batch if there is a place for it; else whoever gives a place back does. */
+        /** Sends one batch after the other, each when the coordinator has said that the one before has arrived. */
         private void sendWhatWaits() {
-            while (!queue.isEmpty() && places.tryAcquire()) {
-                List<Waiting> together = new ArrayList<>();
-                Waiting next = queue.poll();
-                while (next != null) {
-                    together.add(next);
-                    next = together.size() < MOST ? queue.poll() : null;
+            for (List<Waiting> together = queue.next(); !together.isEmpty(); together = queue.next()) {
+                Batch sent = new Batch(this, together);
+                long since = System.nanoTime();
+                try {
+                    byte[] body = JSON.writeValueAsBytes(new BatchRequest(together.stream()
+                            .<BatchRequest.@Nullable Item>map(Waiting::item)
+                            .toList()));
+                    var unused =
+                            http.post(batch, body, sent::answered).whenComplete((answer, failure) -> sent.end(failure));
+                } catch (RuntimeException e) {
+                    sent.end(e);
                 }
-                if (together.isEmpty()) {
-                    places.release();
-                } else {
-                    send(together);
-                }
+                sent.arrived.acquireUninterruptibly();
+                queue.arrivedAfter(System.nanoTime() - since);
             }
-        }
-
-        private void send(List<Waiting> together) {
-            Batch sent = new Batch(this, together);
-            byte[] body = JSON.writeValueAsBytes(new BatchRequest(together.stream()
-                    .<BatchRequest.@Nullable Item>map(Waiting::item)
-                    .toList()));
-            var unused = http.post(batch, body, sent::answered).whenComplete((answer, failure) -> {
-                sent.arrived();
-                sent.end(failure);
-            });
         }
     }
 
@@ -165,7 +153,9 @@ final class Batches {
     private static final class Batch implements Flow.Subscriber<String> {
         private final Line line;
         private final List<Waiting> together;
-        private final AtomicBoolean arrived = new AtomicBoolean();
+
+        /** Released when the coordinator has it, or the request has failed, at the latest by its time-out. */
+        private final Semaphore arrived = new Semaphore(0);
 
         Batch(Line line, List<Waiting> together) {
             this.line = line;
@@ -174,7 +164,7 @@ final class Batches {
 
         /** The head of the answer is there. */
         BodySubscriber<Batch> answered(ResponseInfo head) {
-            arrived();
+            arrived.release();
             if (head.statusCode() == HttpStatus.OK.value()) {
                 return BodySubscribers.fromLineSubscriber(this, batch -> batch, UTF_8, "\n");
             }
@@ -184,14 +174,6 @@ final class Batches {
             // Nothing of it was done: each request hears by itself what is wrong.
             together.forEach(waiting -> waiting.answer().complete(Optional.empty()));
             return BodySubscribers.replacing(this);
-        }
-
-        /** The coordinator has it, and so there is room for the next one. */
-        void arrived() {
-            if (arrived.compareAndSet(false, true)) {
-                line.places.release();
-                line.sendWhatWaits();
-            }
         }
 
         @Override
@@ -217,8 +199,16 @@ final class Batches {
 
         /** Whose line has not come gets no answer. */
         void end(@Nullable Throwable failure) {
-            Throwable why = failure == null ? new EOFException("the answer ended before this request's line") : failure;
-            together.forEach(waiting -> waiting.answer().completeExceptionally(why));
+            arrived.release();
+            for (Waiting waiting : together) {
+                if (!waiting.answer().isDone()) {
+                    waiting.answer()
+                            .completeExceptionally(
+                                    failure == null
+                                            ? new EOFException("the answer ended before this request's line")
+                                            : failure);
+                }
+            }
         }
     }
 }

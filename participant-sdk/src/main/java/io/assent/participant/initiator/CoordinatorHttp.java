@@ -5,36 +5,38 @@ import io.assent.participant.CoordinatorRefusedException;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
-import org.springframework.http.HttpRequest;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
-import org.springframework.http.client.JdkClientHttpRequestFactory;
-import org.springframework.http.converter.json.JacksonJsonHttpMessageConverter;
-import org.springframework.web.client.ResourceAccessException;
-import org.springframework.web.client.RestClient;
-import org.springframework.web.client.RestClient.RequestHeadersSpec.ConvertibleClientHttpResponse;
-import org.springframework.web.client.RestClientException;
+import org.springframework.util.StringUtils;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** One request to one coordinator, and what its answer means; never repeats anything. */
 final class CoordinatorHttp {
 
+    private static final JsonMapper JSON = mapper();
+
+    /** How much longer than its head the body of an answer may take. */
+    private static final Duration BODY = Duration.ofMillis(500);
+
     private final HttpClient client;
     private final @Nullable String secret;
     private final Duration requestTimeout;
-    private final RestClient rest;
 
     /**
      * A client with its own connections.
@@ -50,6 +52,9 @@ final class CoordinatorHttp {
                         .version(HttpClient.Version.HTTP_1_1)
                         .followRedirects(HttpClient.Redirect.NEVER)
                         .connectTimeout(connectTimeout)
+                        // Nothing that takes an answer blocks, and handing it from thread to thread costs more than
+                        // reading it.
+                        .executor(Runnable::run)
                         .build(),
                 secret,
                 requestTimeout);
@@ -59,16 +64,6 @@ final class CoordinatorHttp {
         this.client = client;
         this.secret = secret;
         this.requestTimeout = requestTimeout;
-        JdkClientHttpRequestFactory requests = new JdkClientHttpRequestFactory(client);
-        requests.setReadTimeout(requestTimeout);
-        RestClient.Builder builder = RestClient.builder()
-                .requestFactory(requests)
-                .configureMessageConverters(
-                        converters -> converters.withJsonConverter(new JacksonJsonHttpMessageConverter(mapper())));
-        if (secret != null) {
-            builder.defaultHeader(HttpHeaders.AUTHORIZATION, "Bearer " + secret);
-        }
-        rest = builder.build();
     }
 
     /** The same with the same connections, for requests whose answer must have begun in this time. */
@@ -82,14 +77,20 @@ final class CoordinatorHttp {
      * @param answer takes it as it comes
      */
     <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> answer) {
-        java.net.http.HttpRequest.Builder request = java.net.http.HttpRequest.newBuilder(url)
-                .timeout(requestTimeout)
-                .header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE)
-                .POST(BodyPublishers.ofByteArray(json));
+        return client.sendAsync(request(HttpMethod.POST, url, json), answer);
+    }
+
+    private HttpRequest request(HttpMethod method, URI url, byte @Nullable [] json) {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(url).timeout(requestTimeout).header(HttpHeaders.ACCEPT, MediaType.ALL_VALUE);
+        if (json != null) {
+            request.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE);
+        }
         if (secret != null) {
             request.header(HttpHeaders.AUTHORIZATION, "Bearer " + secret);
         }
-        return client.sendAsync(request.build(), answer);
+        return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json))
+                .build();
     }
 
     /** Until when the answer to a request must have begun. */
@@ -131,34 +132,57 @@ final class CoordinatorHttp {
      * @throws CoordinatorRefusedException when the coordinator refuses for good
      */
     <T> Answer<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
+        HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
+        CompletableFuture<HttpResponse<byte[]>> exchange =
+                client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         try {
-            RestClient.RequestBodySpec request = rest.method(method).uri(url).accept(MediaType.ALL);
-            if (body != null) {
-                request.contentType(MediaType.APPLICATION_JSON).body(body);
-            }
-            return request.exchangeForRequiredValue((sent, response) -> read(sent, response, type));
-        } catch (ResourceAccessException e) {
-            throw new NoAnswerException(url + ": " + e.getCause(), Duration.ZERO, e);
-        } catch (RestClientException e) {
+            // The client's own time limit ends with the headers, and tells a connection that was never made from a late
+            // answer.
+            return read(method, await(exchange, requestTimeout.plus(BODY), url.toString()), type);
+        } catch (JacksonException e) {
             throw new NoAnswerException(url + ": an answer that cannot be read", Duration.ZERO, e);
+        } finally {
+            if (!exchange.isDone()) {
+                exchange.cancel(true);
+            }
         }
     }
 
-    private static <T> Answer<T> read(HttpRequest sent, ConvertibleClientHttpResponse response, Class<T> type)
-            throws IOException {
-        HttpStatusCode status = response.getStatusCode();
-        if (status.is2xxSuccessful()) {
-            T body = response.bodyTo(type);
-            if (body == null) {
-                throw new NoAnswerException(sent.getURI() + ": an empty answer", Duration.ZERO, null);
-            }
-            return new Answer<>(body, leader(response.getHeaders()));
+    /**
+     * Waits for the answer of this URL.
+     *
+     * @throws NoAnswerException when it fails or is late
+     */
+    static <T> T await(CompletableFuture<T> answer, Duration longest, String url) {
+        try {
+            return answer.get(longest.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new NoAnswerException(url + ": no answer in time", Duration.ZERO, e);
+        } catch (ExecutionException e) {
+            throw new NoAnswerException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NoAnswerException(url + ": the thread was interrupted", Duration.ZERO, e);
         }
-        throw refusal(
-                sent.getMethod(),
-                sent.getURI(),
-                problem(response, status),
-                response.getHeaders().getFirst(HttpHeaders.RETRY_AFTER));
+    }
+
+    private static <T> Answer<T> read(HttpMethod method, HttpResponse<byte[]> response, Class<T> type) {
+        if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
+            throw refusal(method, response.uri(), problem(response), header(response, HttpHeaders.RETRY_AFTER));
+        }
+        T body = body(response, type);
+        if (body == null) {
+            throw new NoAnswerException(response.uri() + ": an empty answer", Duration.ZERO, null);
+        }
+        return new Answer<>(body, url(header(response, Headers.LEADER)));
+    }
+
+    private static <T> @Nullable T body(HttpResponse<byte[]> response, Class<T> type) {
+        return response.body().length == 0 ? null : JSON.readValue(response.body(), type);
+    }
+
+    private static @Nullable String header(HttpResponse<?> response, String name) {
+        return response.headers().firstValue(name).orElse(null);
     }
 
     /**
@@ -168,29 +192,28 @@ final class CoordinatorHttp {
      * @return {@link CoordinatorRefusedException} when the coordinator refuses for good, else {@link NoAnswerException}
      */
     static RuntimeException refusal(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
-        boolean final4xx = HttpStatusCode.valueOf(problem.status()).is4xxClientError()
-                && ProblemType.ofUrn(problem.type())
-                        .filter(known -> known != ProblemType.OVERLOADED)
-                        .isPresent();
-        return final4xx
+        ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
+        String words = url + ": status " + problem.status() + ", " + problem.detail();
+        if (type == ProblemType.OVERLOADED) {
+            return NoAnswerException.overloaded(words, duration(retryAfter));
+        }
+        return type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError()
                 ? new CoordinatorRefusedException(method + " " + url.getPath(), problem.status(), problem)
-                : new NoAnswerException(
-                        url + ": status " + problem.status() + ", " + problem.detail(), duration(retryAfter), null);
+                : new NoAnswerException(words, duration(retryAfter), null);
     }
 
-    private static ProblemView problem(ConvertibleClientHttpResponse response, HttpStatusCode status)
-            throws IOException {
-        if (MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(
-                response.getHeaders().getContentType())) {
-            ProblemView problem = response.bodyTo(ProblemView.class);
+    private static ProblemView problem(HttpResponse<byte[]> response) {
+        if (StringUtils.startsWithIgnoreCase(
+                header(response, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE)) {
+            ProblemView problem = body(response, ProblemView.class);
             if (problem != null && problem.type() != null) {
                 return problem;
             }
         }
         return new ProblemView(
                 "about:blank",
-                response.getStatusText(),
-                status.value(),
+                "Status " + response.statusCode(),
+                response.statusCode(),
                 "an answer that is not one of Assent's: is this the base URL of a coordinator?",
                 null,
                 null,
@@ -198,10 +221,6 @@ final class CoordinatorHttp {
                 null,
                 null,
                 null);
-    }
-
-    private static Optional<URI> leader(HttpHeaders headers) {
-        return url(headers.getFirst(Headers.LEADER));
     }
 
     /** The URL that a coordinator names, if it is one. */

@@ -7,7 +7,13 @@ import org.jspecify.annotations.Nullable;
 final class NoAnswerException extends RuntimeException {
 
     private final Duration retryAfter;
-    private final boolean working;
+    private final Kind kind;
+
+    private enum Kind {
+        SILENT,
+        WORKING,
+        OVERLOADED
+    }
 
     /**
      * No answer.
@@ -17,18 +23,27 @@ final class NoAnswerException extends RuntimeException {
      * @param cause what failed, or null
      */
     NoAnswerException(String message, Duration retryAfter, @Nullable Throwable cause) {
-        this(message, retryAfter, cause, false);
+        this(message, retryAfter, cause, Kind.SILENT);
     }
 
-    private NoAnswerException(String message, Duration retryAfter, @Nullable Throwable cause, boolean working) {
+    private NoAnswerException(String message, Duration retryAfter, @Nullable Throwable cause, Kind kind) {
         super(message, cause);
         this.retryAfter = retryAfter;
-        this.working = working;
+        this.kind = kind;
     }
 
     /** The coordinator does what it is asked, and has not come to its end. */
     static NoAnswerException notYet(String message) {
-        return new NoAnswerException(message, Duration.ZERO, null, true);
+        return new NoAnswerException(message, Duration.ZERO, null, Kind.WORKING);
+    }
+
+    /** The coordinator has too much to do, and did nothing. */
+    static NoAnswerException overloaded(String message, Duration retryAfter) {
+        return new NoAnswerException(message, retryAfter, null, Kind.OVERLOADED);
+    }
+
+    boolean isOverloaded() {
+        return kind == Kind.OVERLOADED;
     }
 
     Duration retryAfter() {
@@ -37,7 +52,7 @@ final class NoAnswerException extends RuntimeException {
 
     /** Whether the coordinator is well, and only its answer takes longer. */
     boolean isWorking() {
-        return working;
+        return kind == Kind.WORKING;
     }
 
     /** Whether nobody is there: no connection was made. A coordinator that starts, or has no leader, is there. */

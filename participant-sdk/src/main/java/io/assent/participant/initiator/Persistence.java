@@ -93,10 +93,14 @@ final class Persistence<T> implements Retryable<T> {
                 coordinators.haveAnswered();
                 return answer;
             } catch (NoAnswerException e) {
-                coordinators.isSilent(group, coordinator);
+
                 somebody |= !e.isNobodyThere();
                 working |= e.isWorking();
                 last = e;
+                if (e.isOverloaded()) {
+                    break; // The others would pass it on to the same leader, and add to its load.
+                }
+                coordinators.isSilent(group, coordinator);
             } catch (TransactionException e) {
                 coordinators.haveAnswered();
                 throw e;

@@ -28,6 +28,7 @@ import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
+import io.assent.protocol.api.TransactionView;
 import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.HttpMethod;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.HeuristicCompletionException;
 import org.springframework.transaction.TransactionSystemException;
@@ -87,6 +89,24 @@ class OutcomeTest extends InitiatorFixture {
             assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
 
             assertThat(second.asked()).containsExactly("begin", "begin");
+        }
+
+        @Test
+        void staysWithALeaderThatIsOverloaded() {
+            Coordinators known = new Coordinators(List.of(second.url(), coordinator.url()));
+            known.leads(0, coordinator.url());
+            coordinator.onBegin(problem(ProblemType.OVERLOADED));
+            CoordinatorHttp http = new CoordinatorHttp(null, Duration.ofSeconds(30), Duration.ofSeconds(30));
+
+            assertThatThrownBy(() -> Persistence.ask(
+                            known,
+                            0,
+                            Persistence.Patience.until(soon()),
+                            at -> http.send(
+                                    HttpMethod.POST, at.resolve("/v1/transactions"), BEGIN, TransactionView.class)))
+                    .hasMessageContaining("429");
+
+            assertThat(second.asked()).isEmpty();
         }
 
         @Test
