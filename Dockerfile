@@ -12,11 +12,12 @@ RUN install -d -o 10001 -g 10001 /data
 COPY --from=layers /layers/dependencies/ /assent/
 COPY --from=layers /layers/snapshot-dependencies/ /assent/
 COPY --from=layers /layers/application/ /assent/
+COPY deploy/jvm.options /assent/options
 # Classes as the JVM has linked them in a start of its own, which halves every later one. The bank cannot start without a
 # coordinator: it goes without.
-RUN java -XX:AOTCacheOutput=/assent/assent.aot -Dspring.context.exit=onRefresh -jar /assent/assent.jar \
+RUN java @/assent/options -XX:AOTCacheOutput=/assent/assent.aot -Dspring.context.exit=onRefresh -jar /assent/assent.jar \
         --server.port=0 --assent.node.data-dir=/tmp/training || true; \
-    if [ -f /assent/assent.aot ]; then echo -XX:AOTCache=/assent/assent.aot; fi > /assent/options; rm -rf /tmp/*
+    if [ -f /assent/assent.aot ]; then echo -XX:AOTCache=/assent/assent.aot; fi >> /assent/options; rm -rf /tmp/*
 USER 10001:10001
 WORKDIR /data
 VOLUME /data
