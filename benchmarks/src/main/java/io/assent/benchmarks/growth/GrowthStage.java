@@ -57,6 +57,7 @@ public final class GrowthStage {
             stand.cluster().moveTo(pinning.others());
             double best = BestRate.measure(stand, report);
             Overload.measure(stand, best, report);
+            Overload.measureBySdk(stand, report);
             SlowParticipant.measure(stand, best, report);
             stand.cluster().moveTo(pinning.all());
             InDoubt.measure(stand, report);

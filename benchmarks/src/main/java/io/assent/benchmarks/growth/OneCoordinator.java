@@ -20,12 +20,13 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One coordinator as {@code java -jar} starts it: what it takes while it is idle, and how long it takes from a restart
+ * One coordinator with the heap that the JVM chooses: what it takes while it is idle, and how long it takes from a restart
  * until it is ready, with a few and with many finished transactions in its log.
  */
 final class OneCoordinator implements AutoCloseable {
 
     private static final Limit RESIDENT = Limit.atMost(200, " MB");
+    private static final Limit START = Limit.atMost(5, " s");
     private static final Limit READY = Limit.atMost(10, " s");
     private static final double MB = 1e6;
 
@@ -55,6 +56,8 @@ final class OneCoordinator implements AutoCloseable {
         double resident = Footprint.residentBytes(node.pid()) / MB;
         long empty = Java.liveBytes(node.pid());
         double collected = Footprint.residentBytes(node.pid()) / MB;
+        Restarted none = restartWith(0, report);
+        report.target("S6", "from start to ready", START, none.seconds());
         Restarted few = restartWith(settings.finished() / TenTimes.TIMES, report);
         Restarted many = restartWith(settings.finished(), report);
 
@@ -72,7 +75,7 @@ final class OneCoordinator implements AutoCloseable {
         table.row("**from restart to ready, " + all + " finished, s**", many.seconds());
         report.section(
                 "One coordinator, idle and restarted",
-                "Without JVM options, idle for " + settings.window().toSeconds() + " s after its start. Then"
+                "With no size of heap given, idle for " + settings.window().toSeconds() + " s after its start. Then"
                         + " transactions without branches were finished by POST /v1/batch: each is one record in the"
                         + " log, where one with two branches is three. The restarts follow a kill -9.",
                 table);

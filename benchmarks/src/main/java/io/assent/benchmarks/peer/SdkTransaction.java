@@ -2,6 +2,7 @@ package io.assent.benchmarks.peer;
 
 import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.Workload;
+import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.participant.BranchMember;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
@@ -28,19 +29,17 @@ public final class SdkTransaction implements Workload {
      * Transactions of one service.
      *
      * @param coordinators base URLs of all nodes
-     * @param participants base URL of all participants
+     * @param participants who has a branch in each
      */
-    public SdkTransaction(List<URI> coordinators, URI participants) {
+    public SdkTransaction(List<URI> coordinators, List<Participant> participants) {
         RestCoordinatorClient client = new RestCoordinatorClient(coordinators, null, CONNECT, ANSWER);
         client.cluster(Deadline.in(ANSWER)); // What a service does when it starts.
         template = new DistributedTransactionTemplate(
                 new DistributedTransactions(client, LocalBranches.NONE, TIMEOUT, "benchmarks"));
-        host = participants.toString();
-        members = List.of(member(participants, "one"), member(participants, "other"));
-    }
-
-    private static BranchMember member(URI participants, String id) {
-        return BranchMember.of(Member.of(id, participants.resolve(id).toString()));
+        host = participants.getFirst().endpoint().resolve("/").toString();
+        members = participants.stream()
+                .map(one -> BranchMember.of(Member.of(one.id(), one.endpoint().toString())))
+                .toList();
     }
 
     @Override

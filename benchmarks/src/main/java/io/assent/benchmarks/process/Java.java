@@ -1,5 +1,6 @@
 package io.assent.benchmarks.process;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,6 +27,10 @@ public final class Java {
     public static List<String> jar(List<String> options, Path jar, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(tool("java")));
         command.addAll(options);
+        Path unpacked = jar.resolveSibling("options"); // Where deploy/unpack has made the jar.
+        if (Files.exists(unpacked)) {
+            command.add(1, "@" + unpacked);
+        }
         command.addAll(List.of("-jar", jar.toString()));
         command.addAll(arguments);
         return command;

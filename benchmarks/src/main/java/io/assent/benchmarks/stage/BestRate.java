@@ -3,6 +3,7 @@ package io.assent.benchmarks.stage;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.Probe;
+import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.report.Report;
 
 /** The most that a cluster does when every caller waits for its answer: what rates of arrival are measured by. */
@@ -14,11 +15,15 @@ public final class BestRate {
 
     /** Committed transactions a second. */
     public static double measure(Stand stand, Report report) {
+        return measure(stand, stand.transactions(), report);
+    }
+
+    static double measure(Stand stand, Workload transactions, Report report) {
         double best = 0;
         for (int callers : CALLERS) {
             report.progress("best throughput without the generator's core, " + callers + " callers");
             Measured measured = ClosedLoop.run(
-                    stand.transactions(),
+                    transactions,
                     callers,
                     stand.settings().ramp(),
                     stand.settings().window().dividedBy(2),

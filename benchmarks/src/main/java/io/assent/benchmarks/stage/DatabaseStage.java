@@ -27,7 +27,7 @@ import java.util.Optional;
 public final class DatabaseStage {
 
     private static final String TITLE = "Transfers by database (S7)";
-    private static final Limit OVER_PLAIN = Limit.atMost(2.5, " x");
+    private static final Limit OVER_PLAIN = Limit.atMost(2, " x");
 
     private final Settings settings;
     private final Pinning pinning;

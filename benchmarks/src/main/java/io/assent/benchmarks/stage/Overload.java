@@ -1,7 +1,12 @@
 package io.assent.benchmarks.stage;
 
+import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Latency;
 import io.assent.benchmarks.load.OpenLoop;
+import io.assent.benchmarks.load.Probe;
+import io.assent.benchmarks.load.Workload;
+import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.peer.SdkTransaction;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
@@ -52,5 +57,22 @@ public final class Overload {
                 Table.number(after.secondsUntilWell()) + " s");
         table.row("at 50 % afterwards: not committed", ClosedStage.errors(after.window()));
         report.section("Twice the best throughput (N10)", table);
+    }
+
+    /** The same by the SDK, whose callers wait in their own service instead of being refused. */
+    public static void measureBySdk(Stand stand, Report report) {
+        Settings settings = stand.settings();
+        Workload transactions = new SdkTransaction(stand.cluster().urls(), stand.participants(2, Manner.PROMPT));
+        report.progress("warm-up of the SDK");
+        try (ClosedLoop loop = new ClosedLoop(transactions, PeerStage.MANY, ClosedLoop.Observer.NONE)) {
+            loop.goOn(settings.warmUp());
+        }
+        double best = BestRate.measure(stand, transactions, report);
+        OpenLoop.Result twice = new OpenLoop(transactions, 2 * best, settings.maxInFlight())
+                .run(settings.ramp(), settings.window(), LIMIT, Probe.NONE);
+        report.target("N10", "goodput at 200 %, by the SDK", GOODPUT, 100 * twice.goodput() / best);
+        report.paragraph("By the SDK, " + Table.number(2 * best) + " offered/s: p50 / p99 / p99.9 "
+                + ClosedStage.latency(twice.window().tally().latency()) + " ms; not committed: "
+                + ClosedStage.errors(twice.window()) + ".");
     }
 }

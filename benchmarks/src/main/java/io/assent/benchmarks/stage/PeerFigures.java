@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** What the rounds showed in which Assent and Narayana took turns. */
@@ -18,11 +19,38 @@ final class PeerFigures {
 
     private final Map<Cell, List<Measured>> rounds = new LinkedHashMap<>();
 
+    private List<Measured> first = List.of();
+
     /** One kind of load. */
     record Cell(Way way, int callers) {}
 
     void add(Cell cell, Measured measured) {
         rounds.computeIfAbsent(cell, none -> new ArrayList<>()).add(measured);
+    }
+
+    /** Notes the windows of the first load of the cluster: many callers by the SDK. */
+    void first(List<Measured> windows) {
+        first = windows;
+    }
+
+    /** From the first request to the end of the first window with 80 % of the warm rate; not a number when none had it. */
+    double secondsUntilWarm() {
+        double warm = median(of(Way.SDK, PeerStage.MANY), Measured::rate);
+        double seconds = 0;
+        for (Measured window : first) {
+            seconds += window.seconds();
+            if (window.rate() >= 0.8 * warm) {
+                return seconds;
+            }
+        }
+        return Double.NaN;
+    }
+
+    /** The rates of the first load, in a sentence. */
+    String firstRates() {
+        return first.stream()
+                .map(window -> Table.number(window.rate()))
+                .collect(Collectors.joining(" / ", "The first load, tx/s in equal windows: ", "."));
     }
 
     private List<Measured> of(Way way, int callers) {
@@ -94,6 +122,8 @@ final class PeerFigures {
         cost(report, PeerStage.MANY, 150);
         rate(report, "S3", Way.REST, PeerStage.FEW, 2.2);
         rate(report, "S3", Way.REST, PeerStage.MANY, 3);
+        report.target(
+                "S4", "from the first request to 80 % of the warm rate", Limit.atMost(45, " s"), secondsUntilWarm());
         report.target(
                 "S5",
                 Way.REST.title() + ", one caller: p50 over Narayana's",

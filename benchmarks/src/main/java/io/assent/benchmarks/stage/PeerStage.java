@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Assent beside Narayana REST-AT, on the same machine in the same run, in turns (S1, S2, S3, S5). */
+/** Assent beside Narayana REST-AT, on the same machine in the same run, in turns (S1 to S5). */
 public final class PeerStage {
 
     /** Callers at once. */
@@ -31,8 +31,10 @@ public final class PeerStage {
             new Cell(Way.REST, 1),
             new Cell(Way.REST_AT, 1));
 
-    /** A cluster needs a minute or more until its code is compiled, so it has more time than Narayana. */
-    private static final List<Way> WARM_UP = List.of(Way.SDK, Way.REST, Way.SDK, Way.REST_AT);
+    /** After the cluster's first load, which is by the SDK and lasts twice as long as each of these. */
+    private static final List<Way> WARM_UP = List.of(Way.REST, Way.REST_AT, Way.REST_AT);
+
+    private static final int FIRST_WINDOWS = 10;
 
     private final Settings settings;
     private final Pinning pinning;
@@ -56,18 +58,23 @@ public final class PeerStage {
         try (CoordinatorCluster ours = CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory);
                 RestAtServer theirs = RestAtServer.start(program, pinning, directory);
                 PeerStand stand = new PeerStand(ours, theirs)) {
+            PeerFigures figures = new PeerFigures();
+            report.progress("the first load of the cluster");
+            figures.first(stand.windows(
+                    new Cell(Way.SDK, MANY), FIRST_WINDOWS, settings.warmUp().multipliedBy(2)));
             for (Way way : WARM_UP) {
                 report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + way.title());
                 stand.warmUp(way, FEW, settings.warmUp());
             }
-            PeerFigures figures = new PeerFigures();
+
             for (int round = 1; round <= settings.rounds(); round++) {
                 for (Cell cell : CELLS) {
                     report.progress("round " + round + ", " + cell.way().title() + ", callers: " + cell.callers());
                     figures.add(cell, stand.window(cell, settings.ramp(), settings.window()));
                 }
             }
-            report.section("Beside Narayana REST-AT", explanation(theirs.journal()), figures.table());
+            report.section(
+                    "Beside Narayana REST-AT", explanation(theirs.journal()), figures.table(), figures.firstRates());
             figures.targets(report);
         }
     }
@@ -76,9 +83,9 @@ public final class PeerStage {
         return "One transaction: begin, two participants that prepare and commit and do nothing, the answer. Participants"
                 + " and callers are in one process. Coordinators of Assent: " + settings.nodes()
                 + ", each with its log on the disk. Of Narayana: one, with its log in the Artemis journal"
-                + " (" + journal + "). Warmed by " + settings.warmUp().toSeconds()
-                + " s of load, Assent by three times as"
-                + " much. Medians of " + settings.rounds()
+                + " (" + journal + "). Warmed by " + 2 * settings.warmUp().toSeconds()
+                + " s of load, Assent, which is asked in two ways, by half as much again. Medians of "
+                + settings.rounds()
                 + " rounds, in which all take turns, in brackets the least and"
                 + " the most.";
     }

@@ -3,6 +3,7 @@ package io.assent.benchmarks.stage;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.Measured;
+import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.RestTransaction;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Participants.Participant;
@@ -60,7 +61,7 @@ final class PeerStand implements AutoCloseable {
                 .map(id -> new Participant(id, participants.base().resolve(id)))
                 .toList();
         workloads = Map.of(
-                Way.SDK, new SdkTransaction(ours.urls(), participants.base()),
+                Way.SDK, new SdkTransaction(ours.urls(), two),
                 Way.REST, new RestTransaction(http, ours.urls(), two, RestTransaction.Terms.twoPhase(Duration.ZERO)),
                 Way.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
     }
@@ -69,6 +70,15 @@ final class PeerStand implements AutoCloseable {
     void warmUp(Way way, int callers, Duration time) {
         try (ClosedLoop loop = new ClosedLoop(workload(way), callers, ClosedLoop.Observer.NONE)) {
             loop.goOn(time);
+        }
+    }
+
+    /** So many windows, one after the other, which together last so long. */
+    List<Measured> windows(PeerFigures.Cell cell, int count, Duration time) {
+        try (ClosedLoop loop = new ClosedLoop(workload(cell.way()), cell.callers(), ClosedLoop.Observer.NONE)) {
+            return Stream.generate(() -> loop.window(time.dividedBy(count), Probe.NONE))
+                    .limit(count)
+                    .toList();
         }
     }
 

@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * How a measurement is made; each is an option of the command line of the same name.
  *
  * @param quick whether it only shows that everything works: short windows, whose figures mean little
- * @param jar the executable coordinator
+ * @param jar the executable coordinator; by default as benchmarks/run unpacks it
  * @param bankJar the executable sample bank
  * @param bankLibrary what only a bank that is measured has: transfers without a distributed transaction
  * @param engines on which transfers between real databases are measured
@@ -44,7 +44,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record Settings(
         @DefaultValue("false") boolean quick,
 
-        @DefaultValue("coordinator/target/assent-coordinator.jar")
+        @DefaultValue("benchmarks/target/coordinator/assent-coordinator.jar")
         Path jar,
 
         @DefaultValue("sample-bank/target/assent-bank.jar") Path bankJar,

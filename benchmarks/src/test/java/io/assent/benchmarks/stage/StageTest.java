@@ -109,4 +109,15 @@ class StageTest {
         }
         return new Measured(tally, 1, Map.of(PeerStand.CPU, 100.0, PeerStand.MESSAGES, 4.0));
     }
+
+    @Test
+    void a_cluster_is_warm_with_the_first_window_near_its_later_rate() {
+        PeerFigures figures = new PeerFigures();
+        figures.add(new PeerFigures.Cell(PeerStand.Way.SDK, 256), transactions(100));
+        figures.first(List.of(transactions(10), transactions(79)));
+        assertThat(figures.secondsUntilWarm()).isNaN();
+
+        figures.first(List.of(transactions(10), transactions(79), transactions(80), transactions(99)));
+        assertThat(figures.secondsUntilWarm()).isEqualTo(3);
+    }
 }
