@@ -33,7 +33,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Sends begins, commits and aborts of this service together when many come up at once: a request costs a coordinator more
- * than what it asks for. While there are few each goes by itself, at once; of many, {@link BatchCollector} makes batches. Safe for use by several threads.
+ * than what it asks for. While there are few each goes by itself, at once; of many, {@link BatchCollector} makes batches.
+ * Safe for use by several threads.
  */
 final class Batches {
 
@@ -183,8 +184,12 @@ final class Batches {
 
         @Override
         public void onNext(String text) {
-            BatchAnswer answer = JSON.readValue(text, BatchAnswer.class);
-            together.get(answer.request()).answer().complete(Optional.of(answer));
+            try {
+                BatchAnswer answer = JSON.readValue(text, BatchAnswer.class);
+                together.get(answer.request()).answer().complete(Optional.of(answer));
+            } catch (RuntimeException e) {
+                end(e); // This thread reads the answers of all requests, and must go on.
+            }
         }
 
         @Override

@@ -34,7 +34,8 @@ final class CoordinatorHttp {
     /** How much longer than its head the body of an answer may take. */
     private static final Duration BODY = Duration.ofMillis(500);
 
-    private final HttpClient client;
+    private final HttpClient plain;
+    private final HttpClient secure;
     private final @Nullable String secret;
     private final Duration requestTimeout;
 
@@ -46,29 +47,37 @@ final class CoordinatorHttp {
      * @param requestTimeout until every answer must have begun
      */
     CoordinatorHttp(@Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
-        // No h2c upgrade: it costs a round trip on clear text and buys nothing here.
+        // Nothing that takes an answer blocks, and handing it from thread to thread costs more than reading it.
+        // Only TLS is work for several threads.
         this(
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .followRedirects(HttpClient.Redirect.NEVER)
-                        .connectTimeout(connectTimeout)
-                        // Nothing that takes an answer blocks, and handing it from thread to thread costs more than
-                        // reading it.
-                        .executor(Runnable::run)
-                        .build(),
+                builder(connectTimeout).executor(Runnable::run).build(),
+                builder(connectTimeout).build(),
                 secret,
                 requestTimeout);
     }
 
-    private CoordinatorHttp(HttpClient client, @Nullable String secret, Duration requestTimeout) {
-        this.client = client;
+    private CoordinatorHttp(HttpClient plain, HttpClient secure, @Nullable String secret, Duration requestTimeout) {
+        this.plain = plain;
+        this.secure = secure;
         this.secret = secret;
         this.requestTimeout = requestTimeout;
     }
 
+    private static HttpClient.Builder builder(Duration connectTimeout) {
+        // No h2c upgrade: it costs a round trip on clear text and buys nothing here.
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .followRedirects(HttpClient.Redirect.NEVER)
+                .connectTimeout(connectTimeout);
+    }
+
+    private HttpClient client(URI url) {
+        return "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
+    }
+
     /** The same with the same connections, for requests whose answer must have begun in this time. */
     CoordinatorHttp within(Duration requestTimeout) {
-        return new CoordinatorHttp(client, secret, requestTimeout);
+        return new CoordinatorHttp(plain, secure, secret, requestTimeout);
     }
 
     /**
@@ -77,7 +86,7 @@ final class CoordinatorHttp {
      * @param answer takes it as it comes
      */
     <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> answer) {
-        return client.sendAsync(request(HttpMethod.POST, url, json), answer);
+        return client(url).sendAsync(request(HttpMethod.POST, url, json), answer);
     }
 
     private HttpRequest request(HttpMethod method, URI url, byte @Nullable [] json) {
@@ -134,7 +143,7 @@ final class CoordinatorHttp {
     <T> Answer<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
         HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
         CompletableFuture<HttpResponse<byte[]>> exchange =
-                client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
+                client(url).sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         try {
             // The client's own time limit ends with the headers, and tells a connection that was never made from a late
             // answer.

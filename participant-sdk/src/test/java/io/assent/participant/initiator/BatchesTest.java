@@ -19,7 +19,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -245,5 +247,21 @@ class BatchesTest {
                         .isInstanceOfAny(CoordinatorRefusedException.class, NoAnswerException.class));
         assertThat(all.stream().filter(CompletableFuture::isCompletedExceptionally))
                 .hasSize(together());
+    }
+
+    @Test
+    void aPageOfAGatewayIsNoAnswerAndHarmsNoLaterRequest() {
+        answering = (items, out) -> out.write("<html>Please sign in</html>\n".getBytes(UTF_8));
+        List<Throwable> failures = new ArrayList<>();
+        for (int round = 0; round < 5; round++) {
+            beginMany().stream()
+                    .map(one -> one.handle((name, failure) -> failure).join())
+                    .filter(Objects::nonNull)
+                    .forEach(failure -> failures.add(failure.getCause()));
+        }
+        assertThat(failures).hasSize(together()).hasOnlyElementsOfType(NoAnswerException.class);
+
+        answering = BatchesTest::answerAll;
+        assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
     }
 }
