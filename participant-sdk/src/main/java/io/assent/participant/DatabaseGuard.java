@@ -23,9 +23,9 @@ public interface DatabaseGuard {
         }
     };
 
-    /** A face of this connection, which is to be used instead of it; {@code unwrap} leads to what is behind it. */
+    /** A proxy of this connection, which is to be used instead of it; {@code unwrap} leads to what is behind it. */
     Connection connection(Connection connection);
 
-    /** A face of this XA connection, whose connections and XA resource are guarded. */
+    /** A proxy of this XA connection, whose connections and XA resource are guarded. */
     XAConnection xaConnection(XAConnection connection);
 }

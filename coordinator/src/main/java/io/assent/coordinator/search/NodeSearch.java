@@ -28,7 +28,7 @@ final class NodeSearch {
     private final HostedGroups groups;
     private final AttentionContext context;
     private final SteadyClock clock;
-    private final Lookers lookers;
+    private final SearchLimiter limiter;
     private final History history;
 
     NodeSearch(
@@ -36,13 +36,13 @@ final class NodeSearch {
             HostedGroups groups,
             AttentionContext context,
             SteadyClock clock,
-            Lookers lookers,
+            SearchLimiter limiter,
             History history) {
         this.layout = layout;
         this.groups = groups;
         this.context = context;
         this.clock = clock;
-        this.lookers = lookers;
+        this.limiter = limiter;
         this.history = history;
     }
 
@@ -53,7 +53,7 @@ final class NodeSearch {
      * @throws io.assent.coordinator.routing.RefusedRequestException when too many search at once
      */
     Share find(SearchTerms terms, Set<String> away) {
-        return lookers.look(() -> new Share(
+        return limiter.run(() -> new Share(
                 groups.all().stream()
                         .filter(NodeSearch::isLed)
                         .map(Group::number)

@@ -26,13 +26,13 @@ final class ParticipantsHere {
     private final ClusterLayout layout;
     private final HostedGroups groups;
     private final Endpoints endpoints;
-    private final Lookers lookers;
+    private final SearchLimiter limiter;
 
-    ParticipantsHere(ClusterLayout layout, HostedGroups groups, Endpoints endpoints, Lookers lookers) {
+    ParticipantsHere(ClusterLayout layout, HostedGroups groups, Endpoints endpoints, SearchLimiter limiter) {
         this.layout = layout;
         this.groups = groups;
         this.endpoints = endpoints;
-        this.lookers = lookers;
+        this.limiter = limiter;
     }
 
     /** What the open transactions tell of an endpoint. */
@@ -64,7 +64,7 @@ final class ParticipantsHere {
      * @throws io.assent.coordinator.routing.RefusedRequestException when too many look at once
      */
     List<ParticipantsView.Endpoint> show() {
-        return lookers.look(this::look);
+        return limiter.run(this::look);
     }
 
     private List<ParticipantsView.Endpoint> look() {

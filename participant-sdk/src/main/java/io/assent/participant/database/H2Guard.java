@@ -1,7 +1,7 @@
 package io.assent.participant.database;
 
 import io.assent.participant.DatabaseGuard;
-import io.assent.participant.jdbc.Faces;
+import io.assent.participant.jdbc.JdbcProxies;
 import io.assent.participant.jdbc.SqlEffect;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -44,35 +44,37 @@ final class H2Guard implements DatabaseGuard {
 
     @Override
     public Connection connection(Connection connection) {
-        return Faces.of(Connection.class, connection, (proxy, method, args) -> switch (method.getName()) {
+        return JdbcProxies.of(Connection.class, connection, (proxy, method, args) -> switch (method.getName()) {
             case "createStatement" -> statement(connection, (Connection) proxy, "", method, args);
             case "prepareStatement", "prepareCall" ->
                 statement(connection, (Connection) proxy, (String) args[0], method, args);
             default ->
                 ENDS.contains(method.getName())
-                        ? alone(() -> Faces.pass(connection, method, args))
-                        : Faces.pass(connection, method, args);
+                        ? alone(() -> JdbcProxies.pass(connection, method, args))
+                        : JdbcProxies.pass(connection, method, args);
         });
     }
 
     @Override
     public XAConnection xaConnection(XAConnection connection) {
-        return Faces.of(XAConnection.class, connection, (proxy, method, args) -> switch (method.getName()) {
+        return JdbcProxies.of(XAConnection.class, connection, (proxy, method, args) -> switch (method.getName()) {
             case "getConnection" -> connection((Connection) Objects.requireNonNull(alone(connection::getConnection)));
             case "getXAResource" -> resource(connection.getXAResource());
-            default -> alone(() -> Faces.pass(connection, method, args));
+            default -> alone(() -> JdbcProxies.pass(connection, method, args));
         });
     }
 
     private XAResource resource(XAResource resource) {
-        return Faces.of(
-                XAResource.class, resource, (proxy, method, args) -> alone(() -> Faces.pass(resource, method, args)));
+        return JdbcProxies.of(
+                XAResource.class,
+                resource,
+                (proxy, method, args) -> alone(() -> JdbcProxies.pass(resource, method, args)));
     }
 
     private Statement statement(Connection target, Connection face, String prepared, Method method, Object[] args)
             throws Throwable {
-        Statement statement = (Statement) Objects.requireNonNull(Faces.pass(target, method, args));
-        return Faces.of(
+        Statement statement = (Statement) Objects.requireNonNull(JdbcProxies.pass(target, method, args));
+        return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
                 (proxy, called, with) -> switch (called.getName()) {
@@ -80,11 +82,11 @@ final class H2Guard implements DatabaseGuard {
                     case "execute", "executeUpdate", "executeLargeUpdate", "executeQuery" -> {
                         String sql = with != null && with[0] instanceof String named ? named : prepared;
                         yield isRead(sql)
-                                ? Faces.pass(statement, called, with)
+                                ? JdbcProxies.pass(statement, called, with)
                                 : change(target, statement, called, with);
                     }
                     case "executeBatch", "executeLargeBatch" -> change(target, statement, called, with);
-                    default -> Faces.pass(statement, called, with);
+                    default -> JdbcProxies.pass(statement, called, with);
                 });
     }
 
@@ -96,11 +98,11 @@ final class H2Guard implements DatabaseGuard {
     private @Nullable Object change(Connection connection, Statement statement, Method method, Object @Nullable [] args)
             throws Throwable {
         if (!connection.getAutoCommit()) {
-            return Faces.pass(statement, method, args);
+            return JdbcProxies.pass(statement, method, args);
         }
         connection.setAutoCommit(false);
         try {
-            Object result = Faces.pass(statement, method, args);
+            Object result = JdbcProxies.pass(statement, method, args);
             alone(() -> {
                 connection.commit();
                 return null;

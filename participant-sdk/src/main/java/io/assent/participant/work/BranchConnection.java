@@ -1,6 +1,6 @@
 package io.assent.participant.work;
 
-import io.assent.participant.jdbc.Faces;
+import io.assent.participant.jdbc.JdbcProxies;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,7 +38,7 @@ final class BranchConnection {
 
     BranchConnection(Connection target) {
         this.target = target;
-        this.face = Faces.of(Connection.class, target, this::onConnection);
+        this.face = JdbcProxies.of(Connection.class, target, this::onConnection);
     }
 
     /** What the application works with. */
@@ -133,7 +133,7 @@ final class BranchConnection {
         refuseWhenOver();
         Object result = call(target, method, args);
         return result instanceof Statement statement
-                ? Faces.of(
+                ? JdbcProxies.of(
                         method.getReturnType().asSubclass(Statement.class),
                         statement,
                         (proxy, called, with) -> onStatement(statement, args, called, with))
@@ -177,7 +177,7 @@ final class BranchConnection {
 
     private @Nullable Object call(Object on, Method method, Object @Nullable [] args) throws Throwable {
         try {
-            return Faces.pass(on, method, args);
+            return JdbcProxies.pass(on, method, args);
         } catch (SQLException failure) {
             if (trouble == null) {
                 trouble = failure.toString();

@@ -1,7 +1,7 @@
 package io.assent.participant.work;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.jdbc.Faces;
+import io.assent.participant.jdbc.JdbcProxies;
 import io.assent.participant.jdbc.SqlEffect;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -28,19 +28,20 @@ final class OutsideConnection {
 
     /** Watches a connection of this data source. */
     static Connection watch(Connection connection, WatchedDataSource dataSource) {
-        return Faces.of(Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
+        return JdbcProxies.of(
+                Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
     }
 
     private @Nullable Object onConnection(Object face, Method method, Object @Nullable [] args) throws Throwable {
         if ("close".equals(method.getName())) {
             session.leave();
         }
-        Object result = Faces.pass(target, method, args);
+        Object result = JdbcProxies.pass(target, method, args);
         if (!(result instanceof Statement statement)) {
             return result;
         }
         String prepared = args != null && args[0] instanceof String sql ? sql : "";
-        return Faces.of(
+        return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
                 (proxy, called, with) -> "getConnection".equals(called.getName())
@@ -51,11 +52,11 @@ final class OutsideConnection {
     private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
             throws Throwable {
         if (!method.getName().startsWith("execute") && !"addBatch".equals(method.getName())) {
-            return Faces.pass(statement, method, args);
+            return JdbcProxies.pass(statement, method, args);
         }
         if (TransactionContext.current() == null) {
             session.set(false);
-            return Faces.pass(statement, method, args);
+            return JdbcProxies.pass(statement, method, args);
         }
         String sql = args != null && args[0] instanceof String given ? given : prepared;
         SqlEffect effect = SqlEffect.of(sql);
@@ -64,7 +65,7 @@ final class OutsideConnection {
         }
         session.set(effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql) && !dataSource.mayChange());
         try {
-            return Faces.pass(statement, method, args);
+            return JdbcProxies.pass(statement, method, args);
         } catch (SQLException e) {
             if (session.hasRefused(e)) {
                 dataSource.refuseChange(sql);

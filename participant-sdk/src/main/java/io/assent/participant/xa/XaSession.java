@@ -1,7 +1,7 @@
 package io.assent.participant.xa;
 
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.jdbc.Faces;
+import io.assent.participant.jdbc.JdbcProxies;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -48,7 +48,7 @@ final class XaSession {
         this.dialect = dialect;
         this.resource = xaConnection.getXAResource();
         this.handle = xaConnection.getConnection();
-        this.connection = Faces.of(Connection.class, handle, this::invoke);
+        this.connection = JdbcProxies.of(Connection.class, handle, this::invoke);
     }
 
     /** The session behind a connection of the pool. */
@@ -238,6 +238,6 @@ final class XaSession {
     }
 
     private @Nullable Object pass(Method method, Object @Nullable [] args) throws Throwable {
-        return Faces.pass(handle, method, args);
+        return JdbcProxies.pass(handle, method, args);
     }
 }

@@ -11,7 +11,7 @@ import org.springframework.stereotype.Component;
  * Bounds how many requests look through all transactions at once: more would take the processors from what is at work.
  */
 @Component
-final class Lookers {
+final class SearchLimiter {
 
     private static final int AT_ONCE = 4;
     private static final long PATIENCE_MILLIS = 1_000;
@@ -23,7 +23,7 @@ final class Lookers {
      *
      * @throws RefusedRequestException when there is none within a second
      */
-    <T> T look(Supplier<T> through) {
+    <T> T run(Supplier<T> through) {
         if (!hasPlace()) {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,

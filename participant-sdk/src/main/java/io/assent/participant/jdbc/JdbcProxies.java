@@ -7,24 +7,25 @@ import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
 /** Objects that stand for a JDBC object of the driver and see what is called on it. */
-public final class Faces {
+public final class JdbcProxies {
 
-    private Faces() {}
+    private JdbcProxies() {}
 
     /**
-     * A face of this type; it is equal to itself only.
+     * A proxy of this type; it is equal to itself only.
      *
      * @param target what it stands for
      * @param calls does what is called on it
      */
     public static <T> T of(Class<T> type, Object target, InvocationHandler calls) {
-        InvocationHandler withIdentity = (face, method, args) -> switch (method.getName()) {
-            case "equals" -> face == args[0];
-            case "hashCode" -> System.identityHashCode(face);
+        InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
+            case "equals" -> proxy == args[0];
+            case "hashCode" -> System.identityHashCode(proxy);
             case "toString" -> target.toString();
-            default -> calls.invoke(face, method, args);
+            default -> calls.invoke(proxy, method, args);
         };
-        return type.cast(Proxy.newProxyInstance(Faces.class.getClassLoader(), new Class<?>[] {type}, withIdentity));
+        return type.cast(
+                Proxy.newProxyInstance(JdbcProxies.class.getClassLoader(), new Class<?>[] {type}, withIdentity));
     }
 
     /** Passes a call on, and throws what it throws. */
