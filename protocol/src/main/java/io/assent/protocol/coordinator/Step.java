@@ -4,7 +4,7 @@ import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.state.LogRecord;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +57,7 @@ public record Step(
         if (known.isEmpty()) {
             return owed;
         }
-        Set<Matter> matters = HashSet.newHashSet(known.size());
+        Set<Matter> matters = LinkedHashSet.newLinkedHashSet(known.size());
         known.forEach(message -> matters.add(Matter.of(message)));
         List<Message> send = new ArrayList<>(owed);
         send.removeIf(message -> matters.contains(Matter.of(message)));

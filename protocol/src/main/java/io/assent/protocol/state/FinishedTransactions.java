@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -28,7 +27,7 @@ final class FinishedTransactions {
     private static final int SEQUENCE_BITS = 32 - SEGMENT_BITS;
 
     private final ConcurrentNavigableMap<Long, AtomicIntegerArray> segments = new ConcurrentSkipListMap<>();
-    private final Map<Integer, List<MemberVote>> memberLists = new ConcurrentHashMap<>();
+    private final ConcurrentNavigableMap<Integer, List<MemberVote>> memberLists = new ConcurrentSkipListMap<>();
     private final Map<List<MemberVote>, Interned> interned = new LinkedHashMap<>();
     private int lastNumber;
     private volatile long size;
