@@ -108,6 +108,7 @@ record OutsideBuild(Path directory, String version) {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         maven.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        maven.environment().remove("MAVEN_OPTS"); // They may name the repository of this build.
         Process running = maven.start();
         try {
             Patience.until(name + " is built", BusyTown.START, () -> !running.isAlive());
