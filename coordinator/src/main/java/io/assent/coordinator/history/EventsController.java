@@ -10,11 +10,6 @@ import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.EventsView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.OutcomeReader.Status;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Comparator;
@@ -27,7 +22,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code GET /v1/transactions/{id}/events}. */
 @RestController
-@Tag(name = "transactions")
 final class EventsController {
 
     private static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -43,15 +37,6 @@ final class EventsController {
     }
 
     @GetMapping("/v1/transactions/{id}/events")
-    @Operation(
-            operationId = "getEvents",
-            summary = "What happened to a transaction",
-            description = "Its begin, votes, decision, acknowledgements, tries in vain and all else that its leaders"
-                    + " noted, in this order. complete is false when something may be missing.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "What is known; no events when nothing is",
-            content = @Content(schema = @Schema(implementation = EventsView.class)))
     ResponseEntity<?> events(@PathVariable String id, HttpServletRequest request) {
         TransactionId transaction = ids.read(id);
         IncomingRequest incoming = IncomingRequest.of(request);

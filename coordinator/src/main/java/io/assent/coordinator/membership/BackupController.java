@@ -17,12 +17,6 @@ import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.TransactionStatus;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,7 +37,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** Copies a group while it works, so that it can be founded anew when all its replicas are lost. */
 @RestController
-@Tag(name = "cluster")
 final class BackupController {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupController.class);
@@ -71,23 +64,9 @@ final class BackupController {
      * more work than one entry.
      */
     @PostMapping("/v1/cluster/groups/{group}/snapshot")
-    @Operation(
-            operationId = "backUpGroup",
-            summary = "Back a group up",
-            description = "A file that holds every outcome told before the call, while the group goes on. With one of"
-                    + " each group a cluster that has lost its data is restored.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "The backup",
-            content =
-                    @Content(
-                            mediaType = MediaType.APPLICATION_OCTET_STREAM_VALUE,
-                            schema = @Schema(type = "string", format = "binary")))
     ResponseEntity<?> backUp(
             @PathVariable String group,
-            @Parameter(description = "local: what this node has, also when there is no leader")
-                    @RequestParam(defaultValue = LINEARIZABLE)
-                    String consistency,
+            @RequestParam(defaultValue = LINEARIZABLE) String consistency,
             HttpServletRequest request) {
         ClusterLayout.Group placed = NamedGroup.in(layout, group);
         Log log = logs.of(placed.id()).orElseThrow(() -> notHere(placed));

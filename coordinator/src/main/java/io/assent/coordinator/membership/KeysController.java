@@ -8,8 +8,6 @@ import io.assent.coordinator.security.SigningKey;
 import io.assent.protocol.api.CoordinatorSignature;
 import io.assent.protocol.api.KeysView;
 import io.assent.protocol.api.MissingNodeView;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +17,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code GET /v1/keys}: how participants tell coordinators from others. */
 @RestController
-@Tag(name = "cluster")
 final class KeysController {
 
     private static final Duration PATIENCE = Duration.ofSeconds(1);
@@ -35,10 +32,6 @@ final class KeysController {
     }
 
     @GetMapping("/v1/keys")
-    @Operation(
-            operationId = "getKeys",
-            summary = "Public keys of the coordinators",
-            description = "Each coordinator signs what it sends to participants, and has a new key after each start.")
     KeysView keys(HttpServletRequest request) {
         List<KeysView.Key> keys = new ArrayList<>();
         keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey()));

@@ -7,9 +7,6 @@ import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.Caller;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +20,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** Lets an operator choose who leads a group, for instance before a host is taken down. */
 @RestController
-@Tag(name = "cluster")
 final class LeaderController {
 
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
@@ -39,11 +35,6 @@ final class LeaderController {
     }
 
     @PostMapping("/v1/cluster/groups/{group}/leader")
-    @Operation(
-            operationId = "chooseLeader",
-            summary = "Have another node lead a group",
-            description = "Answered when the leader has begun to hand over; GET /v1/cluster shows who leads.")
-    @ApiResponse(responseCode = "202", description = "The leader hands over, if that node is in contact with it")
     ResponseEntity<?> lead(
             @PathVariable String group,
             @RequestBody(required = false) @Nullable LeaderForm body,

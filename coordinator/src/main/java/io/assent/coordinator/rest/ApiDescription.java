@@ -2,9 +2,14 @@ package io.assent.coordinator.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.assent.protocol.api.BatchAnswer;
+import io.assent.protocol.api.ConfirmationView;
+import io.assent.protocol.api.EventsView;
+import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.TransactionsView;
 import io.swagger.v3.core.converter.ModelConverters;
 import io.swagger.v3.core.util.Json31;
+import io.swagger.v3.core.util.Yaml31;
 import io.swagger.v3.oas.models.Components;
 import io.swagger.v3.oas.models.OpenAPI;
 import io.swagger.v3.oas.models.Operation;
@@ -16,6 +21,7 @@ import io.swagger.v3.oas.models.media.StringSchema;
 import io.swagger.v3.oas.models.parameters.Parameter;
 import io.swagger.v3.oas.models.parameters.RequestBody;
 import io.swagger.v3.oas.models.responses.ApiResponse;
+import io.swagger.v3.oas.models.responses.ApiResponses;
 import io.swagger.v3.oas.models.security.SecurityRequirement;
 import io.swagger.v3.oas.models.security.SecurityScheme;
 import io.swagger.v3.oas.models.servers.Server;
@@ -27,15 +33,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.springdoc.core.customizers.OpenApiCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ClassPathResource;
 
-/** What {@code /v3/api-docs} says beside what the controllers show: the problems, and how a caller authenticates. */
+/** Makes {@code /v3/api-docs} of what the controllers show and what {@code api-operations.yaml} says of each route. */
 @Configuration(proxyBeanMethods = false)
 class ApiDescription {
 
@@ -47,6 +51,10 @@ class ApiDescription {
     /** Problems of the API itself; those of participants are not among them. */
     private static final List<ProblemType> PROBLEMS =
             List.copyOf(EnumSet.range(ProblemType.INVALID_REQUEST, ProblemType.NOT_READY));
+
+    /** Answers that no signature of a controller names. */
+    private static final List<Class<?>> ANSWERS = List.of(
+            BatchAnswer.class, ConfirmationView.class, EventsView.class, LiveEventView.class, TransactionsView.class);
 
     @Bean
     OpenAPI openApi() {
@@ -70,19 +78,39 @@ class ApiDescription {
                 .addSecurityItem(new SecurityRequirement().addList(SECRET));
     }
 
-    /** What a generated client needs to know of the requests. */
     @Bean
-    OpenApiCustomizer requests() {
-        return api -> api.getPaths().values().stream()
-                .flatMap(path -> path.readOperations().stream())
-                .forEach(operation -> {
-                    Stream.ofNullable(operation.getParameters())
-                            .flatMap(List::stream)
-                            .forEach(parameter -> describe(parameter, api.getComponents()));
-                    if (operation.getRequestBody() != null) {
-                        describe(operation.getRequestBody(), operation.getOperationId(), api.getComponents());
-                    }
-                });
+    OpenApiCustomizer operations() {
+        return api -> {
+            ANSWERS.forEach(
+                    type -> ModelConverters.getInstance(true).readAll(type).forEach(api.getComponents()::addSchemas));
+            JsonNode texts = read("api-operations.yaml");
+            api.getPaths()
+                    .forEach((path, item) -> item.readOperationsMap()
+                            .forEach((method, shown) -> item.operation(
+                                    method,
+                                    complete(texts.required(method + " " + path), shown, api.getComponents()))));
+        };
+    }
+
+    private static Operation complete(JsonNode text, Operation shown, Components components) {
+        Operation operation = Json31.mapper().convertValue(text, Operation.class);
+        List<Parameter> parameters = Stream.concat(
+                        parameters(shown).filter(one -> one.getIn().equals("path")), parameters(operation))
+                .toList();
+        parameters.forEach(parameter -> describe(parameter, components));
+        operation
+                .parameters(parameters.isEmpty() ? null : parameters)
+                .requestBody(shown.getRequestBody())
+                .responses(Objects.requireNonNullElse(operation.getResponses(), shown.getResponses()));
+        if (operation.getRequestBody() != null) {
+            describe(operation.getRequestBody(), operation.getOperationId(), components);
+        }
+        addProblems(operation.getResponses());
+        return operation;
+    }
+
+    private static Stream<Parameter> parameters(Operation operation) {
+        return Stream.ofNullable(operation.getParameters()).flatMap(List::stream);
     }
 
     private static void describe(Parameter parameter, Components components) {
@@ -100,54 +128,29 @@ class ApiDescription {
 
     /** A body may be left out where no field is needed. */
     private static void describe(RequestBody body, String operation, Components components) {
-        MediaType json = Objects.requireNonNull(
-                body.getContent().get(org.springframework.http.MediaType.APPLICATION_JSON_VALUE));
+        MediaType json = Objects.requireNonNull(body.getContent().get("application/json"));
         String name = json.getSchema().get$ref().replace(Components.COMPONENTS_SCHEMAS_REF, "");
         Schema<?> schema = Objects.requireNonNull(components.getSchemas().get(name));
         body.setRequired(schema.getRequired() != null);
-        json.setExample(example(operation));
+        json.setExample(read("api-examples/" + operation + ".json"));
     }
 
-    private static @Nullable JsonNode example(String operation) {
-        ClassPathResource file = new ClassPathResource("api-examples/" + operation + ".json");
-        if (!file.exists()) {
-            return null;
-        }
-        try (InputStream example = file.getInputStream()) {
-            return Json31.mapper().readTree(example);
+    private static JsonNode read(String resource) {
+        try (InputStream content = new ClassPathResource(resource).getInputStream()) {
+            return Yaml31.mapper().readTree(content);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Every operation can end with a problem; which ones there are is the same list everywhere. */
-    @Bean
-    OpenApiCustomizer problemsOfEveryOperation() {
-        return api -> {
-            ModelConverters.getInstance(true)
-                    .readAll(BatchAnswer.class) // It contains a problem, and no operation names it.
-                    .forEach((name, schema) -> api.getComponents().addSchemas(name, schema));
-            api.getPaths().values().stream()
-                    .flatMap(path -> path.readOperations().stream())
-                    .forEach(ApiDescription::addProblems);
-        };
-    }
-
-    private static void addProblems(Operation operation) {
-        Map<String, List<ProblemType>> byStatus = PROBLEMS.stream()
-                .collect(Collectors.groupingBy(
-                        type -> Integer.toString(type.status()), TreeMap::new, Collectors.toList()));
-        byStatus.forEach((status, types) -> operation
-                .getResponses()
-                .addApiResponse(
-                        status,
-                        new ApiResponse()
-                                .description(types.stream()
-                                        .map(type -> type.urn() + ": " + type.title())
-                                        .collect(Collectors.joining("; ")))
-                                .content(new Content()
-                                        .addMediaType(
-                                                PROBLEM,
-                                                new MediaType().schema(new Schema<>().$ref(PROBLEM_SCHEMA))))));
+    private static void addProblems(ApiResponses responses) {
+        Map<Integer, String> byStatus = new TreeMap<>();
+        PROBLEMS.forEach(
+                type -> byStatus.merge(type.status(), type.urn() + ": " + type.title(), (a, b) -> a + "; " + b));
+        Content problem =
+                new Content().addMediaType(PROBLEM, new MediaType().schema(new Schema<>().$ref(PROBLEM_SCHEMA)));
+        byStatus.forEach((status, types) -> responses.addApiResponse(
+                status.toString(), new ApiResponse().description(types).content(problem)));
     }
 }

@@ -7,11 +7,6 @@ import io.assent.coordinator.security.AccessRules;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.ProblemType;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -29,7 +24,6 @@ import org.springframework.web.bind.annotation.RestController;
  * more than any of them. Each is answered by its own controller, as soon as it is ready.
  */
 @RestController
-@Tag(name = "transactions")
 final class BatchController {
 
     static final int MOST = 256;
@@ -55,21 +49,6 @@ final class BatchController {
     }
 
     @PostMapping("/v1/batch")
-    @Operation(
-            operationId = "sendBatch",
-            summary = "Begin, commit and abort several transactions",
-            description =
-                    "Up to 256 requests in one. Each is answered as it would be alone, by a line of JSON of its own"
-                            + " that comes as soon as it is ready; request is its place in the batch, from 0. One that is refused"
-                            + " or fails does not touch the others. When the answer ends before the line of a request, repeat the"
-                            + " request as you would have repeated it alone.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "A line for each request, in any order: each is a BatchAnswer, the whole is not JSON",
-            content =
-                    @Content(
-                            mediaType = MediaType.APPLICATION_NDJSON_VALUE,
-                            schema = @Schema(type = "string", format = "binary")))
     void batch(
             @RequestBody(required = false) @Nullable BatchRequest body,
             HttpServletRequest request,

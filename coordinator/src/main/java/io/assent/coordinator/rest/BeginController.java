@@ -10,14 +10,6 @@ import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
-import io.assent.protocol.api.TransactionView;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.enums.ParameterIn;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Collections;
@@ -33,7 +25,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code POST /v1/transactions}. */
 @RestController
-@Tag(name = "transactions")
 final class BeginController {
 
     private final GroupChoice groups;
@@ -59,23 +50,6 @@ final class BeginController {
     }
 
     @PostMapping("/v1/transactions")
-    @Operation(
-            operationId = "beginTransaction",
-            summary = "Begin a transaction",
-            description = "201 with the new transaction; with an Idempotency-Key that was used before, 200 with its"
-                    + " transaction.")
-    @ApiResponse(
-            responseCode = "201",
-            description = "The new transaction",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
-    @ApiResponse(
-            responseCode = "200",
-            description = "The transaction that this Idempotency-Key began before",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
-    @Parameter(
-            name = Headers.IDEMPOTENCY_KEY,
-            in = ParameterIn.HEADER,
-            description = "1 to 128 visible ASCII characters; the same key gives the same transaction")
     ResponseEntity<?> begin(@RequestBody(required = false) @Nullable BeginRequest body, HttpServletRequest request) {
         return begin(
                 body,

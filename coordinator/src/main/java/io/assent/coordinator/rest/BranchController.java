@@ -10,12 +10,6 @@ import io.assent.coordinator.security.Role;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BranchRequest;
-import io.assent.protocol.api.BranchView;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
@@ -29,7 +23,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code POST /v1/transactions/{id}/branches}. */
 @RestController
-@Tag(name = "transactions")
 final class BranchController {
 
     private final TransactionIds ids;
@@ -52,19 +45,6 @@ final class BranchController {
     }
 
     @PostMapping("/v1/transactions/{id}/branches")
-    @Operation(
-            operationId = "enlistBranch",
-            summary = "Enlist a branch",
-            description = "201 with the new branch, or 200 when it is enlisted already in the same way; 409 when the"
-                    + " transaction is no longer active.")
-    @ApiResponse(
-            responseCode = "201",
-            description = "The new branch",
-            content = @Content(schema = @Schema(implementation = BranchView.class)))
-    @ApiResponse(
-            responseCode = "200",
-            description = "The branch, which is enlisted already",
-            content = @Content(schema = @Schema(implementation = BranchView.class)))
     ResponseEntity<?> enlist(
             @PathVariable String id,
             @RequestBody(required = false) @Nullable BranchRequest body,

@@ -9,12 +9,6 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.CommitRequest;
-import io.assent.protocol.api.TransactionView;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,7 +25,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code POST /v1/transactions/{id}/commit} and {@code /abort}. */
 @RestController
-@Tag(name = "transactions")
 final class DecisionController {
 
     private final TransactionIds ids;
@@ -57,18 +50,6 @@ final class DecisionController {
     }
 
     @PostMapping("/v1/transactions/{id}/commit")
-    @Operation(
-            operationId = "commitTransaction",
-            summary = "Ask for commit",
-            description = "200: it committed. 409 transaction-aborted: it aborted. 202: not known yet, ask again.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "It committed; state tells whether every branch has acknowledged",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
-    @ApiResponse(
-            responseCode = "202",
-            description = "Its outcome is not known yet",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
     ResponseEntity<?> commit(
             @PathVariable String id,
             @RequestBody(required = false) @Nullable CommitRequest body,
@@ -99,20 +80,6 @@ final class DecisionController {
     }
 
     @PostMapping("/v1/transactions/{id}/abort")
-    @Operation(
-            operationId = "abortTransaction",
-            summary = "Ask for abort",
-            description = "200: it aborted. 409 already-committed: it committed. 202: not known yet, ask again. Pass in"
-                    + " branches the members of the Assent-Branch headers that you received: who is not enlisted is told"
-                    + " at once too, and frees what it holds. One that is named wrongly is left out.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "It aborted",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
-    @ApiResponse(
-            responseCode = "202",
-            description = "Its outcome is not known yet",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
     ResponseEntity<?> abort(
             @PathVariable String id,
             @RequestBody(required = false) @Nullable AbortRequest body,

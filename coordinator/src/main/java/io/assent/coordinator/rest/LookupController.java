@@ -6,8 +6,6 @@ import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +16,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code POST /v1/outcomes/lookup}. */
 @RestController
-@Tag(name = "outcomes")
 final class LookupController {
 
     private final LimitProperties limits;
@@ -30,10 +27,6 @@ final class LookupController {
     }
 
     @PostMapping("/v1/outcomes/lookup")
-    @Operation(
-            operationId = "lookUpOutcomes",
-            summary = "Look up the outcomes of branches",
-            description = "One answer for each branch, in the order asked: COMMITTED, ABORTED, PENDING or EXPIRED.")
     LookupAnswer lookup(@RequestBody(required = false) @Nullable LookupRequest body, HttpServletRequest request) {
         return lookup.answer(questions(body, Caller.of(request)), IncomingRequest.of(request));
     }

@@ -9,12 +9,6 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.ResolutionRequest;
-import io.assent.protocol.api.TransactionView;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +24,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code POST /v1/transactions/{id}/resolution}: an operator ends what is stuck. */
 @RestController
-@Tag(name = "transactions")
 final class ResolutionController {
 
     private static final int LONGEST_PARTICIPANT = 64;
@@ -55,20 +48,6 @@ final class ResolutionController {
     }
 
     @PostMapping("/v1/transactions/{id}/resolution")
-    @Operation(
-            operationId = "resolveBranch",
-            summary = "Resolve a branch by hand",
-            description = "Ends a heuristic outcome, or the waiting for a participant that will never confirm a commit."
-                    + " Name in outcome what the data of the branch are now. The outcome of the transaction stands. 409"
-                    + " nothing-to-resolve: the branch waits for nobody, or the transaction is undecided.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "It is resolved, now or before",
-            content = @Content(schema = @Schema(implementation = TransactionView.class)))
-    @ApiResponse(
-            responseCode = "202",
-            description = "Another operator must send the same (assent.security.two-person)",
-            content = @Content(schema = @Schema(implementation = ConfirmationView.class)))
     ResponseEntity<?> resolve(
             @PathVariable String id,
             @RequestBody(required = false) @Nullable ResolutionRequest body,

@@ -3,13 +3,6 @@ package io.assent.coordinator.search;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.Forwarder;
 import io.assent.coordinator.routing.IncomingRequest;
-import io.assent.protocol.api.LiveEventView;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -30,7 +23,6 @@ import org.springframework.web.bind.annotation.RestController;
  * others. A virtual thread serves each request as long as it lasts.
  */
 @RestController
-@Tag(name = "transactions")
 final class LiveEventsController {
 
     /** After so long without an event something is sent all the same: else nobody would notice that the other side is gone. */
@@ -55,23 +47,7 @@ final class LiveEventsController {
     }
 
     @GetMapping("/v1/events")
-    @Operation(
-            operationId = "watchEvents",
-            summary = "What happens to transactions, as it happens",
-            description = "Server-Sent Events of the whole cluster, each a LiveEventView in JSON. Filters are state,"
-                    + " outcome, protocol, participant, name, initiator and label, as in a search. Who reads too slowly"
-                    + " gets a last event of type end.")
-    @ApiResponse(
-            responseCode = "200",
-            description = "The events from now on",
-            content =
-                    @Content(
-                            mediaType = MediaType.TEXT_EVENT_STREAM_VALUE,
-                            schema = @Schema(implementation = LiveEventView.class)))
-    void watch(
-            @Parameter(hidden = true) HttpServletRequest request,
-            @Parameter(hidden = true) HttpServletResponse response)
-            throws IOException, InterruptedException {
+    void watch(HttpServletRequest request, HttpServletResponse response) throws IOException, InterruptedException {
         SearchTerms terms = SearchReader.readLive(request.getParameterMap());
         IncomingRequest incoming = IncomingRequest.of(request);
         try (LiveFeed.Watcher watcher = feed.watch(terms)) {

@@ -6,8 +6,6 @@ import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.ParticipantsView;
 import io.assent.protocol.api.ParticipantsView.Endpoint;
 import io.assent.protocol.api.ParticipantsView.Owed;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +19,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** {@code GET /v1/participants}. */
 @RestController
-@Tag(name = "participants")
 final class ParticipantsController {
 
     private static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -39,11 +36,6 @@ final class ParticipantsController {
     }
 
     @GetMapping("/v1/participants")
-    @Operation(
-            operationId = "getParticipants",
-            summary = "Endpoints of participants, those in trouble first",
-            description = "How each endpoint answers, how many messages wait for it, and the oldest transaction in"
-                    + " which it owes an answer; as the node sees it that has most trouble with it.")
     ParticipantsView participants(HttpServletRequest request) {
         List<Endpoint> seen = new ArrayList<>(here.show());
         List<MissingNodeView> missing = new ArrayList<>();

@@ -18,8 +18,6 @@ import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.GroupState;
 import io.swagger.v3.oas.annotations.Hidden;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,7 +46,6 @@ import tools.jackson.databind.JsonNode;
 
 /** What participants and other nodes ask this node's acceptors. */
 @RestController
-@Tag(name = "acceptors")
 final class AcceptorController {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorController.class);
@@ -74,12 +71,6 @@ final class AcceptorController {
     private record CastVote(Bundle bundle, String branch) {}
 
     @PostMapping("/v1/acceptor/votes")
-    @Operation(
-            operationId = "bringVotes",
-            summary = "Bring votes to an acceptor of PAXOS_COMMIT",
-            description = "Each vote is a YES of a branch that is durably prepared. One answer for each vote, in the"
-                    + " order given; an accepted one is on the acceptor's disk. When another acceptor is meant than"
-                    + " answers here, none is accepted.")
     VotesAnswerForm votes(@RequestBody(required = false) @Nullable VotesForm body, HttpServletRequest request) {
         @Nullable BufferedRequest buffered = WebUtils.getNativeRequest(request, BufferedRequest.class);
         if (buffered != null && buffered.body().length > LONGEST_BODY) {

@@ -19,8 +19,6 @@ import io.assent.protocol.paxoscommit.RegistrarValue;
 import io.assent.protocol.paxoscommit.RegistrarValue.Address;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.Horizon;
-import io.swagger.v3.oas.annotations.media.ArraySchema;
-import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -81,13 +79,10 @@ final class AcceptorJson {
             @Nullable String incarnation,
             @Nullable Integer group,
 
-            @ArraySchema(schema = @Schema(implementation = Object.class)) @Nullable
-            List<JsonNode> requests) {}
+            @Nullable List<JsonNode> requests) {}
 
     /** An acceptor's answers, in the order asked. */
-    record Replies(
-            @ArraySchema(schema = @Schema(implementation = Object.class)) @Nullable
-            List<JsonNode> replies) {}
+    record Replies(@Nullable List<JsonNode> replies) {}
 
     private AcceptorJson() {}
 
