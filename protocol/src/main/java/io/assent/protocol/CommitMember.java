@@ -95,7 +95,7 @@ public record CommitMember(
     }
 
     /** The member that is enlisted on the way, or null when there is no endpoint to reach it. */
-    private @Nullable Member toMember() {
+    public @Nullable Member toMember() {
         return endpoint == null
                 ? null
                 : new Member(

@@ -4,6 +4,7 @@ import io.assent.coordinator.history.EventsHere.Share;
 import io.assent.coordinator.rest.TransactionIds;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
+import io.assent.coordinator.routing.Problem;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.EventView;
@@ -71,20 +72,15 @@ final class EventsController {
 
     private static void refuseWhatIsNot(TransactionId id, List<Share> shares) {
         if (shares.stream().anyMatch(share -> share.status() == Status.EXPIRED)) {
-            throw new RefusedRequestException(
-                    ProblemType.EXPIRED,
+            String detail =
                     "The transaction is older than what this cluster remembers, or was begun before the cluster's data"
                             + " was restored; what happened to it is not known here. Ask an operator, and never presume"
-                            + " an outcome.",
-                    id,
-                    List.of());
+                            + " an outcome.";
+            throw new RefusedRequestException(
+                    Problem.of(ProblemType.EXPIRED, detail).about(id));
         }
         if (shares.stream().anyMatch(share -> share.status() == Status.NEVER_ISSUED)) {
-            throw new RefusedRequestException(
-                    ProblemType.NOT_FOUND,
-                    "The leader of the id's term never issued it. Use the id exactly as begin gave it.",
-                    id,
-                    List.of());
+            throw new RefusedRequestException(Problem.neverIssued().about(id));
         }
     }
 }

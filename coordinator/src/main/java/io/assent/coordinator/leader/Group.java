@@ -98,6 +98,12 @@ public interface Group {
     @Nullable
     Transaction show(TransactionId id);
 
+    /** The same for one whose outcome this node has proved, of which it may know nothing else. */
+    default Transaction show(TransactionId id, OutcomeReader.Answer proved) {
+        Transaction shown = show(id);
+        return shown == null || shown.outcome() == null ? Transaction.finished(id, proved) : shown;
+    }
+
     /** What has happened to a transaction, as far as this node has led it and remembers it. */
     Timeline timeline(TransactionId id);
 
@@ -121,6 +127,11 @@ public interface Group {
 
     /** Who leads. */
     Log.Leadership leadership();
+
+    /** Whether this node leads it, and is ready to answer. */
+    default boolean isLedHere() {
+        return leadership().ready();
+    }
 
     /** How long ago this node received the last entry of the present leader that is applied here; ms. */
     long staleMillis();

@@ -2,6 +2,12 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** What a request to a group's leader came to. A refusal is an answer, not an error. */
 public sealed interface LeaderAnswer {
@@ -38,5 +44,21 @@ public sealed interface LeaderAnswer {
         ACCEPTORS_UNKNOWN,
         /** A bounded queue is full: repeat the same request later. */
         OVERLOADED
+    }
+
+    /** The answer, or nothing when it does not come in time; the future is cancelled then. */
+    static Optional<LeaderAnswer> await(CompletableFuture<LeaderAnswer> future, Duration longest) {
+        try {
+            return Optional.of(future.get(longest.toNanos(), TimeUnit.NANOSECONDS));
+        } catch (TimeoutException e) {
+            future.cancel(false);
+            return Optional.empty();
+        } catch (InterruptedException e) {
+            future.cancel(false);
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("The runtime broke its promise never to fail an answer", e.getCause());
+        }
     }
 }

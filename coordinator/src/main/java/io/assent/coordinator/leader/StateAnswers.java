@@ -1,16 +1,13 @@
 package io.assent.coordinator.leader;
 
-import io.assent.protocol.CommitMember;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
-import io.assent.protocol.state.MemberVote;
 import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.TransactionStatus;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Answers that a leader takes from the applied state and from what it remembers. */
@@ -81,19 +78,8 @@ final class StateAnswers {
             case Request.Abort abort -> committed ? RequestRefusal.ALREADY_COMMITTED : null;
             case Request.Resolve resolve ->
                 isResolved(resolve.event(), known, transaction) ? null : RequestRefusal.NOTHING_TO_RESOLVE;
-            case Request.Commit commit -> {
-                List<CommitMember> branches = commit.branches();
-                boolean other = branches != null
-                        && !branches.stream()
-                                .map(CommitMember::participant)
-                                .sorted()
-                                .toList()
-                                .equals(known.members().stream()
-                                        .map(MemberVote::participant)
-                                        .sorted()
-                                        .toList());
-                yield committed && other ? RequestRefusal.BRANCH_MISMATCH : null;
-            }
+            case Request.Commit commit ->
+                known.committedOthersThan(commit.branches()) ? RequestRefusal.BRANCH_MISMATCH : null;
         };
     }
 

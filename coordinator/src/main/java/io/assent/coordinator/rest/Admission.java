@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.tomcat.ConfigurableTomcatWebServerFactory;
+import org.springframework.boot.web.server.WebServerFactoryCustomizer;
 import org.springframework.stereotype.Component;
 
 /**
@@ -24,7 +26,7 @@ import org.springframework.stereotype.Component;
  * a request that finds no place waits for one without buffers.
  */
 @Component
-final class Admission {
+final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWebServerFactory> {
 
     /** What the server holds for a request in progress. */
     private static final long REQUEST_BYTES = 128 * 1024;
@@ -69,6 +71,17 @@ final class Admission {
         Gauge.builder("assent.admission.requests", inProgress, AtomicInteger::get)
                 .description("Requests that this node works on, or that wait for a thread")
                 .register(meters);
+    }
+
+    /** Runs after Boot has set the executor of virtual threads; without these the server's own pool is the bound. */
+    @Override
+    public void customize(ConfigurableTomcatWebServerFactory factory) {
+        factory.addProtocolHandlerCustomizers(handler -> {
+            Executor threads = handler.getExecutor();
+            if (threads != null) {
+                handler.setExecutor(watching(threads));
+            }
+        });
     }
 
     /** Runs requests on these threads, and counts each from before it has one. */

@@ -4,11 +4,15 @@ import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.LeaderRouting;
+import io.assent.coordinator.routing.Problem;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -18,14 +22,24 @@ import org.springframework.stereotype.Component;
 /** Writes what a group answered, with the headers that every answer about a transaction carries. */
 @Component
 final class AnswerWriter {
+    private static final Problem KEY_TAKEN = Problem.of(
+            ProblemType.IDEMPOTENCY_CONFLICT,
+            "The Idempotency-Key was used to begin another transaction, with another body. Use a new key for a new"
+                    + " transaction.");
+    private static final Problem ALREADY_COMMITTED = Problem.of(
+            ProblemType.ALREADY_COMMITTED,
+            "The transaction committed, and a commit is final. To undo its effects, run a new transaction that"
+                    + " reverses them.");
+    private static final Problem ABORTED = Problem.of(
+            ProblemType.TRANSACTION_ABORTED,
+            "The transaction aborted, and none of its branches takes effect; reason tells why. Begin a new"
+                    + " transaction if the work still makes sense.");
 
     private final LeaderRouting routing;
-    private final ProblemResponses problems;
     private final LimitProperties limits;
 
-    AnswerWriter(LeaderRouting routing, ProblemResponses problems, LimitProperties limits) {
+    AnswerWriter(LeaderRouting routing, LimitProperties limits) {
         this.routing = routing;
-        this.problems = problems;
         this.limits = limits;
     }
 
@@ -48,16 +62,39 @@ final class AnswerWriter {
 
     /** A problem of a transaction. */
     ResponseEntity<ProblemView> problem(Problem problem, Group group, String path) {
-        return problems.answer(problem, headers(group), path);
+        return ProblemResponses.answer(problem, headers(group), path);
     }
 
     /**
-     * An answer without a transaction; nothing when the leader changed and the request must be tried again.
+     * What a leader answered; nothing when the leader changed and the request must be tried again.
      *
      * @param id the transaction asked about, or null at begin
+     * @param granted writes the answer that is no refusal
      */
+    Optional<ResponseEntity<?>> write(
+            LeaderAnswer answer,
+            @Nullable TransactionId id,
+            Group group,
+            String path,
+            Function<LeaderAnswer.Shown, ResponseEntity<?>> granted) {
+        return switch (answer) {
+            case LeaderAnswer.Shown shown -> Optional.of(granted.apply(shown));
+            case LeaderAnswer.Plain plain -> plain(plain, id, group, path);
+            case LeaderAnswer.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
+            case LeaderAnswer.Refused(var why, var transaction) ->
+                Optional.of(problem(problemOf(why, transaction).about(transaction.id()), group, path));
+            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("No barrier was asked for");
+        };
+    }
+
+    /** The same for an answer without a transaction. */
     Optional<ResponseEntity<?>> plain(LeaderAnswer.Plain answer, @Nullable TransactionId id, Group group, String path) {
-        Problem problem = switch (answer) {
+        return Optional.ofNullable(problemOf(answer, id))
+                .map(problem -> problem(id == null ? problem : problem.about(id), group, path));
+    }
+
+    private @Nullable Problem problemOf(LeaderAnswer.Plain answer, @Nullable TransactionId id) {
+        return switch (answer) {
             case LEADER_CHANGED -> null;
             case OVERLOADED ->
                 Problem.of(
@@ -82,16 +119,8 @@ final class AnswerWriter {
                         "The transaction has " + limits.branches() + " branches, which is as many as it may have. Use"
                                 + " fewer participants, or raise assent.limits.branches on every coordinator.");
             case EXPIRED -> expired(id);
-            case NEVER_ISSUED ->
-                Problem.of(
-                        ProblemType.NOT_FOUND,
-                        "The leader of the id's term never issued it. Use the id exactly as begin gave it.");
+            case NEVER_ISSUED -> Problem.neverIssued();
         };
-        if (problem == null) {
-            return Optional.empty();
-        }
-        Problem known = id == null ? problem : problem.about(id);
-        return Optional.of(problem(known, group, path));
     }
 
     private static Problem expired(@Nullable TransactionId id) {
@@ -102,10 +131,8 @@ final class AnswerWriter {
                         + " restored; its outcome is not known here. Ask an operator, and never presume an outcome.");
     }
 
-    /** A request that was refused because of the state of its transaction. */
-    ResponseEntity<?> refused(LeaderAnswer.Refused refused, Group group, String path) {
-        Transaction transaction = refused.transaction();
-        Problem problem = switch (refused.why()) {
+    private static Problem problemOf(RequestRefusal why, Transaction transaction) {
+        return switch (why) {
             case ADOPTING ->
                 Problem.of(
                         ProblemType.NOT_READY,
@@ -144,7 +171,7 @@ final class AnswerWriter {
                                         + " is. Look at \"current\": the branches named there have"
                                         + " committed, others have not.")
                         .with(Views.of(transaction));
-            case ALREADY_COMMITTED -> alreadyCommitted();
+            case ALREADY_COMMITTED -> ALREADY_COMMITTED;
             case NOTHING_TO_RESOLVE ->
                 Problem.of(
                                 ProblemType.NOTHING_TO_RESOLVE,
@@ -157,25 +184,15 @@ final class AnswerWriter {
                                                 + " stands, and whether the branch has that name.")
                         .with(Views.of(transaction));
         };
-        return problem(problem.about(transaction.id()), group, path);
     }
 
-    /** Abort was asked for, and the outcome is commit. */
-    static Problem alreadyCommitted() {
-        return Problem.of(
-                ProblemType.ALREADY_COMMITTED,
-                "The transaction committed, and a commit is final. To undo its effects, run a new transaction that"
-                        + " reverses them.");
-    }
-
-    /** Commit was asked for, and the outcome is abort. */
-    ResponseEntity<?> aborted(Transaction transaction, Group group, String path) {
-        Problem problem = Problem.of(
-                        ProblemType.TRANSACTION_ABORTED,
-                        "The transaction aborted, and none of its branches takes effect; reason tells why. Begin a new"
-                                + " transaction if the work still makes sense.",
-                        transaction.id())
-                .because(Views.of(transaction.reason()));
-        return problem(problem, group, path);
+    /** The answer to who asked for this outcome; 202 means one thing: the outcome is not known yet. */
+    ResponseEntity<?> outcome(Outcome wanted, Transaction transaction, Group group, String path) {
+        if (transaction.outcome() == null || transaction.outcome() == wanted) {
+            return ok(
+                    transaction.outcome() == null ? HttpStatus.ACCEPTED : HttpStatus.OK, Views.of(transaction), group);
+        }
+        Problem other = wanted == Outcome.ABORTED ? ALREADY_COMMITTED : ABORTED.because(Views.of(transaction.reason()));
+        return problem(other.about(transaction.id()), group, path);
     }
 }

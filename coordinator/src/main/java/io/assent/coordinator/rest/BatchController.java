@@ -37,14 +37,11 @@ final class BatchController {
 
     private final BeginController begins;
     private final DecisionController decisions;
-    private final ProblemResponses problems;
     private final LeaderRouting routing;
 
-    BatchController(
-            BeginController begins, DecisionController decisions, ProblemResponses problems, LeaderRouting routing) {
+    BatchController(BeginController begins, DecisionController decisions, LeaderRouting routing) {
         this.begins = begins;
         this.decisions = decisions;
-        this.problems = problems;
         this.routing = routing;
     }
 
@@ -56,7 +53,7 @@ final class BatchController {
             throws IOException {
         List<BatchRequest.Item> items = check(body);
         Caller caller = Caller.of(request);
-        BatchResponse answers = new BatchResponse(routing, problems, IncomingRequest.of(request));
+        BatchResponse answers = new BatchResponse(routing, IncomingRequest.of(request));
         for (BatchRequest.Item item : items) {
             String path = path(item);
             answers.add(item, path, () -> call(item, path, caller));

@@ -36,7 +36,6 @@ final class BatchResponse {
     private static final long LINGER_NANOS = Duration.ofMillis(1).toNanos();
 
     private final LeaderRouting routing;
-    private final ProblemResponses problems;
     private final IncomingRequest whole;
     private final Queue<byte[]> lines = new ArrayDeque<>();
     private final List<Asked> asked = new ArrayList<>();
@@ -51,9 +50,8 @@ final class BatchResponse {
     /** An answer of a leader here, and when the time for it is over, by {@link System#nanoTime}. */
     private record Asked(CompletableFuture<LeaderAnswer> answer, long end) {}
 
-    BatchResponse(LeaderRouting routing, ProblemResponses problems, IncomingRequest whole) {
+    BatchResponse(LeaderRouting routing, IncomingRequest whole) {
         this.routing = routing;
-        this.problems = problems;
         this.whole = whole;
     }
 
@@ -81,7 +79,7 @@ final class BatchResponse {
         try {
             step.run();
         } catch (RuntimeException e) {
-            answer(part, problems.of(e, "POST", part.path()));
+            answer(part, ProblemResponses.of(e, "POST", part.path()));
         } finally {
             TransactionLogging.end();
         }

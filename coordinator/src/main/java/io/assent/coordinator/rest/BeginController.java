@@ -3,18 +3,24 @@ package io.assent.coordinator.rest;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.coordinator.leader.Transaction;
-import io.assent.coordinator.routing.GroupChoice;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.security.Caller;
+import io.assent.protocol.Protocol;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
-import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -27,23 +33,15 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class BeginController {
 
-    private final GroupChoice groups;
+    private static final Pattern KEY = Pattern.compile("[!-~]{1,128}");
+
     private final LeaderRouting routing;
-    private final BeginReader reader;
     private final LimitProperties limits;
     private final AnswerWriter answers;
     private final Admission admission;
 
-    BeginController(
-            GroupChoice groups,
-            LeaderRouting routing,
-            BeginReader reader,
-            LimitProperties limits,
-            AnswerWriter answers,
-            Admission admission) {
-        this.groups = groups;
+    BeginController(LeaderRouting routing, LimitProperties limits, AnswerWriter answers, Admission admission) {
         this.routing = routing;
-        this.reader = reader;
         this.limits = limits;
         this.answers = answers;
         this.admission = admission;
@@ -51,54 +49,20 @@ final class BeginController {
 
     @PostMapping("/v1/transactions")
     ResponseEntity<?> begin(@RequestBody(required = false) @Nullable BeginRequest body, HttpServletRequest request) {
-        return begin(
-                body,
-                Collections.list(request.getHeaders(Headers.IDEMPOTENCY_KEY)),
-                Caller.of(request),
-                IncomingRequest.of(request));
+        List<String> keys = Collections.list(request.getHeaders(Headers.IDEMPOTENCY_KEY));
+        return call(body, keys, Caller.of(request), request.getRequestURI())
+                .await(routing, IncomingRequest.of(request));
     }
 
-    /** Begins a transaction; {@code keys} are the idempotency keys of the request. */
-    ResponseEntity<?> begin(@Nullable BeginRequest body, List<String> keys, Caller caller, IncomingRequest request) {
-        return call(body, keys, caller, request.path()).await(routing, request);
-    }
-
-    /** Checks a request to begin. */
+    /** Checks a request to begin; {@code keys} are the values of its header Idempotency-Key. */
     LeaderCall call(@Nullable BeginRequest body, List<String> keys, Caller caller, String path) {
-        BeginTerms terms = reader.read(body, keys, caller);
+        Group.Begin begin = read(body == null ? new BeginRequest(null, null, null, null, null) : body, keys, caller);
         admission.admit();
-        BeginTerms.Key key = terms.key();
-        Group.Begin begin = new Group.Begin(
-                terms.protocol(),
-                terms.timeout().toMillis(),
-                new Transaction.Description(terms.name(), terms.initiator(), terms.labels()),
-                key == null ? null : key.value(),
-                key == null ? null : key.digest());
-        return new LeaderCall(
-                key == null ? groups.withoutKey() : groups.forKey(key.value()),
-                Duration.ZERO,
-                limits::waitDefault,
+        return LeaderCall.of(
+                routing.homeOf(begin.key()),
+                limits.waitDefault(),
                 group -> group.begin(begin),
-                (answer, group) -> answer.flatMap(known -> answer(known, group, path)),
-                Optional::empty);
-    }
-
-    private Optional<ResponseEntity<?>> answer(LeaderAnswer answer, Group group, String path) {
-        return switch (answer) {
-            case LeaderAnswer.Shown shown -> Optional.of(begun(shown, group, path));
-            case LeaderAnswer.KeyTaken taken ->
-                Optional.of(answers.problem(
-                        Problem.of(
-                                ProblemType.IDEMPOTENCY_CONFLICT,
-                                "The Idempotency-Key was used to begin another transaction, with another body. Use a"
-                                        + " new key for a new transaction.",
-                                taken.by()),
-                        group,
-                        path));
-            case LeaderAnswer.Plain plain -> answers.plain(plain, null, group, path);
-            case LeaderAnswer.Refused refused -> Optional.of(answers.refused(refused, group, path));
-            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("A begin was answered as a barrier");
-        };
+                (answer, group) -> answers.write(answer, null, group, path, shown -> begun(shown, group, path)));
     }
 
     private ResponseEntity<?> begun(LeaderAnswer.Shown shown, Group group, String path) {
@@ -108,5 +72,81 @@ final class BeginController {
         }
         return new ResponseEntity<>(
                 Views.of(shown.transaction()), headers, shown.created() ? HttpStatus.CREATED : HttpStatus.OK);
+    }
+
+    private Group.Begin read(BeginRequest body, List<String> keys, Caller caller) {
+        FieldErrors errors = new FieldErrors();
+        Protocol protocol = errors.constant(body.protocol(), Protocol.values(), "protocol");
+        Duration timeout = errors.duration(body.timeout(), limits.timeout(), "timeout");
+        errors.requireBetween(timeout, limits.timeoutMin(), limits.timeoutMax(), "timeout");
+        errors.requireLength(body.name(), limits.name(), "name");
+        errors.requireLength(body.initiator(), limits.initiator(), "initiator");
+        SortedMap<String, String> labels = labels(body.labels(), errors);
+        String key = key(keys, errors);
+        errors.throwIfAny();
+        return new Group.Begin(
+                protocol == null ? Protocol.TWO_PHASE : protocol,
+                timeout.toMillis(),
+                new Transaction.Description(body.name(), body.initiator(), Collections.unmodifiableMap(labels)),
+                key == null ? null : caller.own(key),
+                key == null ? null : digest(body, labels));
+    }
+
+    private SortedMap<String, String> labels(@Nullable Map<String, @Nullable String> given, FieldErrors errors) {
+        SortedMap<String, String> labels = new TreeMap<>();
+        if (given == null) {
+            return labels;
+        }
+        errors.require(
+                given.size() <= limits.labels(),
+                "labels",
+                "has " + given.size() + " entries and may have " + limits.labels());
+        given.forEach((name, value) -> {
+            String field = "labels." + (name.length() > limits.labelName() ? "(long name)" : name);
+            errors.require(!name.isEmpty(), "labels", "has an entry without a name");
+            errors.requireLength(name, limits.labelName(), field);
+            errors.requireLength(value, limits.labelValue(), field);
+            if (value == null) {
+                errors.add(field, "must be a text and is null");
+            } else {
+                labels.put(name, value);
+            }
+        });
+        return labels;
+    }
+
+    private static @Nullable String key(List<String> keys, FieldErrors errors) {
+        if (keys.isEmpty()) {
+            return null;
+        }
+        errors.require(
+                keys.size() == 1 && KEY.matcher(keys.getFirst()).matches(),
+                Headers.IDEMPOTENCY_KEY,
+                "must be one header of 1 to 128 visible ASCII characters");
+        return keys.getFirst();
+    }
+
+    /** Of the fields as they were given, each with its length, so that no two requests look the same. */
+    private static String digest(BeginRequest body, SortedMap<String, String> labels) {
+        StringBuilder text = new StringBuilder();
+        append(text, body.protocol());
+        append(text, body.timeout());
+        append(text, body.name());
+        append(text, body.initiator());
+        labels.forEach((name, value) -> {
+            append(text, name);
+            append(text, value);
+        });
+        try {
+            byte[] digest =
+                    MessageDigest.getInstance("SHA-256").digest(text.toString().getBytes(StandardCharsets.UTF_8));
+            return HexFormat.of().formatHex(digest);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("Every Java platform provides SHA-256", e);
+        }
+    }
+
+    private static void append(StringBuilder text, @Nullable String field) {
+        text.append(field == null ? -1 : field.length()).append(':').append(field == null ? "" : field);
     }
 }

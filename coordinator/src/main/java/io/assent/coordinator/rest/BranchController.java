@@ -11,8 +11,6 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BranchRequest;
 import jakarta.servlet.http.HttpServletRequest;
-import java.time.Duration;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -55,33 +53,21 @@ final class BranchController {
         if (!caller.is(Role.INITIATOR)) {
             caller.requireToSpeakFor(member.participant());
         }
-        return routing.atLeader(
+        String path = request.getRequestURI();
+        LeaderCall call = LeaderCall.of(
                 transaction.group(),
-                IncomingRequest.of(request),
-                Duration.ZERO,
-                group -> enlist(transaction, member, group, request.getRequestURI()));
-    }
-
-    private Optional<ResponseEntity<?>> enlist(TransactionId id, Member member, Group group, String path) {
-        return Waiting.on(group.enlist(id, member, limits.branches()), limits.waitDefault())
-                .flatMap(answer -> switch (answer) {
-                    case LeaderAnswer.Shown shown -> Optional.of(enlisted(shown, member, group));
-                    case LeaderAnswer.Refused refused -> Optional.of(answers.refused(refused, group, path));
-                    case LeaderAnswer.Plain plain -> answers.plain(plain, id, group, path);
-                    case LeaderAnswer.KeyTaken taken -> throw new IllegalStateException("An enlistment has no key");
-                    case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("An enlistment is no barrier");
-                });
+                limits.waitDefault(),
+                group -> group.enlist(transaction, member, limits.branches()),
+                (answer, group) ->
+                        answers.write(answer, transaction, group, path, shown -> enlisted(shown, member, group)));
+        return call.await(routing, IncomingRequest.of(request));
     }
 
     private ResponseEntity<?> enlisted(LeaderAnswer.Shown shown, Member member, Group group) {
-        Transaction.Branch branch = find(shown.transaction(), member)
+        Transaction.Branch branch = shown.transaction().branches().stream()
+                .filter(one -> one.participant().equals(member.participant()))
+                .findFirst()
                 .orElseThrow(() -> new IllegalStateException("The branch that was enlisted is not shown"));
         return answers.ok(shown.created() ? HttpStatus.CREATED : HttpStatus.OK, Views.of(branch), group);
-    }
-
-    private static Optional<Transaction.Branch> find(Transaction transaction, Member member) {
-        return transaction.branches().stream()
-                .filter(branch -> branch.participant().equals(member.participant()))
-                .findFirst();
     }
 }

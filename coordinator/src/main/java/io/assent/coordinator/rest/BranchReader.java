@@ -6,21 +6,28 @@ import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.BranchRequest;
 import io.assent.protocol.api.CommitBranch;
+import io.assent.protocol.api.ProblemType;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
-/** Checks a branch that a request names, and makes a member of it. */
+/** Checks the branches that a request names, and makes members of them. */
 @Component
 final class BranchReader {
+    private static final Logger LOG = LoggerFactory.getLogger(BranchReader.class);
 
     private static final Pattern PARTICIPANT = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final Pattern VISIBLE = Pattern.compile("[!-~]*");
@@ -41,14 +48,11 @@ final class BranchReader {
      *
      * @throws RefusedRequestException when a field is wrong or the body is missing
      */
-    Member read(@Nullable BranchRequest request) {
-        FieldErrors errors = new FieldErrors();
-        if (request == null) {
-            errors.add("participant", "is missing, as the whole body is");
-            errors.throwIfAny();
+    Member read(@Nullable BranchRequest body) {
+        if (body == null) {
+            throw RefusedRequestException.ofField("participant", "is missing, as the whole body is");
         }
-        BranchRequest body =
-                request == null ? new BranchRequest(null, null, null, null, null, null, null, null) : request;
+        FieldErrors errors = new FieldErrors();
         errors.require(body.endpoint() != null, "endpoint", "is missing");
         errors.require(
                 !Vote.NO.name().equals(body.vote()),
@@ -63,29 +67,76 @@ final class BranchReader {
                 body.token(),
                 body.calls(),
                 Vote.NO.name().equals(body.vote()) ? null : body.vote());
-        CommitMember named = read(branch, "", List.of(Vote.YES, Vote.READ_ONLY), errors);
+        CommitMember named = read(branch, "", new Vote[] {Vote.YES, Vote.READ_ONLY}, errors);
         errors.throwIfAny();
-        return new Member(
-                named.participant(),
-                String.valueOf(named.endpoint()),
-                named.fallbackEndpoint(),
-                named.protocols() == null ? Member.DEFAULT_PROTOCOLS : named.protocols(),
-                named.onePhase(),
-                named.token(),
-                named.calls(),
-                named.vote());
+        return Objects.requireNonNull(named.toMember());
     }
 
-    /**
-     * The member that an entry of a commit request names.
-     *
-     * @param path where the entry stands, as {@code branches[0].}
-     */
-    CommitMember read(CommitBranch branch, String path, FieldErrors errors) {
-        return read(branch, path, Arrays.asList(Vote.values()), errors);
+    /** The members that a request to commit names; null when it leaves that to what is enlisted. */
+    @Nullable
+    List<CommitMember> committed(@Nullable List<@Nullable CommitBranch> given, FieldErrors errors) {
+        if (given == null) {
+            return null;
+        }
+        if (given.size() > limits.branches()) {
+            throw RefusedRequestException.of(
+                    ProblemType.TOO_LARGE,
+                    "The request names " + given.size() + " branches, and a transaction may have " + limits.branches()
+                            + ". Use fewer participants, or raise assent.limits.branches on every coordinator.");
+        }
+        Set<String> seen = new HashSet<>();
+        List<CommitMember> members = new ArrayList<>();
+        for (int i = 0; i < given.size(); i++) {
+            String path = "branches[" + i + "]";
+            CommitBranch branch = given.get(i);
+            if (branch == null) {
+                errors.add(path, "must be a branch and is null");
+                continue;
+            }
+            CommitMember member = read(branch, path + ".", Vote.values(), errors);
+            errors.require(
+                    seen.add(member.participant()) || member.participant().isEmpty(),
+                    path + ".participant",
+                    "names a participant that an earlier entry names");
+            members.add(member);
+        }
+        return members;
     }
 
-    private CommitMember read(CommitBranch branch, String path, List<Vote> allowed, FieldErrors errors) {
+    /** Those that a request to abort names. One that is named wrongly is left out, and does not stop the abort. */
+    List<CommitMember> aborted(TransactionId id, List<@Nullable CommitBranch> given) {
+        FieldErrors leftOut = new FieldErrors();
+        List<CommitMember> named = new ArrayList<>();
+        for (int i = 0; i < Math.min(given.size(), limits.branches()); i++) {
+            reachable(given.get(i), "branches[" + i + "]", leftOut).ifPresent(named::add);
+        }
+        leftOut.require(
+                given.size() <= limits.branches(),
+                "branches",
+                "has " + given.size() + " entries, and only the first " + limits.branches() + " count");
+        if (!leftOut.isEmpty()) {
+            LOG.warn("not all branches named in an abort are told of it: transaction={} {}", id, leftOut);
+        }
+        return named;
+    }
+
+    /** Who is told of an abort; of what is named, only where it is reached matters. */
+    private Optional<CommitMember> reachable(@Nullable CommitBranch given, String path, FieldErrors leftOut) {
+        if (given == null) {
+            return Optional.empty();
+        }
+        FieldErrors errors = new FieldErrors();
+        CommitMember member = read(
+                new CommitBranch(
+                        given.participant(), given.endpoint(), given.fallbackEndpoint(), null, null, null, null, null),
+                path + ".",
+                Vote.values(),
+                errors);
+        leftOut.addAll(errors);
+        return errors.isEmpty() ? Optional.of(member) : Optional.empty();
+    }
+
+    private CommitMember read(CommitBranch branch, String path, Vote[] allowed, FieldErrors errors) {
         String participant = branch.participant();
         if (participant == null) {
             errors.add(path + "participant", "is missing");
@@ -106,7 +157,7 @@ final class BranchReader {
                 Boolean.TRUE.equals(branch.onePhase()),
                 branch.token(),
                 branch.calls(),
-                counted(errors.constant(branch.vote(), Vote.class, allowed, path + "vote")));
+                counted(errors.constant(branch.vote(), allowed, path + "vote")));
     }
 
     /** The vote, if it counts here; NO always does, as it can only abort. */
@@ -143,8 +194,7 @@ final class BranchReader {
         Set<Protocol> protocols = EnumSet.noneOf(Protocol.class);
         for (int i = 0; i < names.size(); i++) {
             String name = names.get(i) == null ? "null" : names.get(i);
-            Protocol protocol =
-                    errors.constant(name, Protocol.class, Arrays.asList(Protocol.values()), field + "[" + i + "]");
+            Protocol protocol = errors.constant(name, Protocol.values(), field + "[" + i + "]");
             if (protocol != null) {
                 protocols.add(protocol);
             }

@@ -2,7 +2,6 @@ package io.assent.coordinator.rest;
 
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import org.apache.catalina.Container;
 import org.apache.catalina.Valve;
 import org.apache.catalina.connector.Request;
@@ -18,7 +17,6 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.MediaType;
 import org.springframework.stereotype.Component;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Lets requests that Tomcat refuses by itself, as one with a malformed path, end in problem details too. */
 @Component
@@ -45,16 +43,13 @@ final class ContainerErrors implements WebServerFactoryCustomizer<TomcatServletW
 
         private static final Logger LOG = LoggerFactory.getLogger(ProblemValve.class);
 
-        private final JsonMapper json = RestJson.STRICT;
-
         @Override
         protected void report(Request request, Response response, @Nullable Throwable failure) {
             int status = response.getStatus();
             if (status < HttpServletResponse.SC_BAD_REQUEST || response.getContentWritten() > 0) {
                 return;
             }
-            byte[] body =
-                    json.writeValueAsString(HttpRefusals.view(status, null)).getBytes(StandardCharsets.UTF_8);
+            byte[] body = RestJson.STRICT.writeValueAsBytes(ProblemResponses.view(status, null));
             try {
                 response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
                 response.getOutputStream().write(body);

@@ -3,20 +3,24 @@ package io.assent.coordinator.rest;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.CommitMember;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.CommitRequest;
+import io.assent.protocol.state.OutcomeReader;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -28,24 +32,24 @@ import org.springframework.web.bind.annotation.RestController;
 final class DecisionController {
 
     private final TransactionIds ids;
+    private final HostedGroups groups;
     private final LeaderRouting routing;
-    private final DecisionReader reader;
+    private final BranchReader branches;
     private final LimitProperties limits;
-    private final DecidedHere decidedHere;
     private final AnswerWriter answers;
 
     DecisionController(
             TransactionIds ids,
+            HostedGroups groups,
             LeaderRouting routing,
-            DecisionReader reader,
+            BranchReader branches,
             LimitProperties limits,
-            DecidedHere decidedHere,
             AnswerWriter answers) {
         this.ids = ids;
+        this.groups = groups;
         this.routing = routing;
-        this.reader = reader;
+        this.branches = branches;
         this.limits = limits;
-        this.decidedHere = decidedHere;
         this.answers = answers;
     }
 
@@ -54,29 +58,23 @@ final class DecisionController {
             @PathVariable String id,
             @RequestBody(required = false) @Nullable CommitRequest body,
             HttpServletRequest request) {
-        return commit(id, body, IncomingRequest.of(request));
-    }
-
-    /** Commits a transaction, if all its branches can. */
-    ResponseEntity<?> commit(String id, @Nullable CommitRequest body, IncomingRequest request) {
-        return commitCall(id, body, request.path()).await(routing, request);
+        return commitCall(id, body, request.getRequestURI()).await(routing, IncomingRequest.of(request));
     }
 
     /** Checks a request to commit. */
-    LeaderCall commitCall(String id, @Nullable CommitRequest body, String path) {
+    LeaderCall commitCall(String id, @Nullable CommitRequest request, String path) {
         TransactionId transaction = ids.read(id);
-        CommitTerms terms = reader.commit(body);
+        CommitRequest body = request == null ? new CommitRequest(null, null, null) : request;
+        FieldErrors errors = new FieldErrors();
+        Group.Await await = errors.constant(body.getAwait(), Group.Await.values(), "await");
+        Duration wait = errors.duration(body.getWait(), limits.waitDefault(), "wait");
+        errors.requireBetween(wait, Duration.ZERO, limits.waitMax(), "wait");
+        List<CommitMember> members = branches.committed(body.getBranches(), errors);
+        errors.throwIfAny();
         return call(
-                new Decision(transaction, path, this::committed),
-                terms.waitFor(),
-                group -> group.commit(transaction, terms.members(), terms.await()),
-                () -> decidedHere.commit(transaction, terms.members()));
-    }
-
-    private ResponseEntity<?> committed(Transaction transaction, Group group, String path) {
-        return transaction.outcome() == Outcome.ABORTED
-                ? answers.aborted(transaction, group, path)
-                : answers.ok(statusOf(transaction), Views.of(transaction), group);
+                new Decision(transaction, Outcome.COMMITTED, members, path),
+                wait,
+                group -> group.commit(transaction, members, await == null ? Group.Await.COMPLETION : await));
     }
 
     @PostMapping("/v1/transactions/{id}/abort")
@@ -84,75 +82,65 @@ final class DecisionController {
             @PathVariable String id,
             @RequestBody(required = false) @Nullable AbortRequest body,
             HttpServletRequest request) {
-        return abort(id, body, IncomingRequest.of(request));
-    }
-
-    /** Aborts a transaction, if it has not committed. */
-    ResponseEntity<?> abort(String id, @Nullable AbortRequest body, IncomingRequest request) {
-        return abortCall(id, body, request.path()).await(routing, request);
+        return abortCall(id, body, request.getRequestURI()).await(routing, IncomingRequest.of(request));
     }
 
     /** Checks a request to abort. */
     LeaderCall abortCall(String id, @Nullable AbortRequest body, String path) {
         TransactionId transaction = ids.read(id);
-        AbortTerms terms = reader.abort(transaction, body);
+        AbortReason reason = new AbortReason(AbortReason.Code.INITIATOR, null, body == null ? null : body.message());
+        FieldErrors errors = new FieldErrors();
+        errors.requireLength(reason.message(), limits.message(), "message");
+        errors.throwIfAny();
+        List<CommitMember> named =
+                body == null || body.branches() == null ? List.of() : branches.aborted(transaction, body.branches());
         return call(
-                new Decision(transaction, path, this::aborted),
+                new Decision(transaction, Outcome.ABORTED, null, path),
                 limits.waitDefault(),
-                group -> group.abort(transaction, terms.reason(), terms.members()),
-                () -> decidedHere.abort(transaction));
+                group -> group.abort(transaction, reason, named));
     }
 
-    private ResponseEntity<?> aborted(Transaction transaction, Group group, String path) {
-        return transaction.outcome() == Outcome.COMMITTED
-                ? answers.problem(AnswerWriter.alreadyCommitted().about(transaction.id()), group, path)
-                : answers.ok(statusOf(transaction), Views.of(transaction), group);
-    }
-
-    /** 202 means one thing: the outcome is not known yet. */
-    private static HttpStatus statusOf(Transaction transaction) {
-        return transaction.outcome() == null ? HttpStatus.ACCEPTED : HttpStatus.OK;
-    }
-
-    /** A request to decide a transaction. */
-    private record Decision(TransactionId id, String path, Showing showing) {}
-
-    /** How the transaction that came of it is answered. */
-    @FunctionalInterface
-    private interface Showing {
-        ResponseEntity<?> of(Transaction transaction, Group group, String path);
-    }
+    /** A request for an outcome; {@code members} are those that a commit must have, or null. */
+    private record Decision(
+            TransactionId id, Outcome wanted, @Nullable List<CommitMember> members, String path) {}
 
     private LeaderCall call(
-            Decision decision,
-            Duration patience,
-            Function<Group, CompletableFuture<LeaderAnswer>> question,
-            Supplier<Optional<DecidedHere.Decided>> decided) {
+            Decision decision, Duration patience, Function<Group, CompletableFuture<LeaderAnswer>> question) {
         long end = System.nanoTime() + patience.toNanos();
         return new LeaderCall(
                 decision.id().group(),
                 patience,
                 () -> Duration.ofNanos(Math.max(0, end - System.nanoTime())),
                 question,
-                (answer, group) -> respond(answer, decision, group),
-                () -> decided.get().flatMap(known -> write(known.answer(), decision, known.group())));
+                (answer, group) -> write(answer.or(() -> asItStands(decision, group)), decision, group),
+                () -> groups.founded(decision.id().group())
+                        .flatMap(group -> write(proved(decision, group), decision, group)));
     }
 
-    /** When the time to wait is over, the answer is how the transaction stands. */
-    private Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> answer, Decision decision, Group group) {
-        return answer.or(() -> Optional.ofNullable(group.show(decision.id()))
-                        .map(shown -> new LeaderAnswer.Shown(shown, false)))
-                .flatMap(known -> write(known, decision, group));
+    /** The answer when the time to wait is over. */
+    private static Optional<LeaderAnswer> asItStands(Decision decision, Group group) {
+        return Optional.ofNullable(group.show(decision.id())).map(shown -> new LeaderAnswer.Shown(shown, false));
     }
 
-    private Optional<ResponseEntity<?>> write(LeaderAnswer answer, Decision decision, Group group) {
-        return switch (answer) {
-            case LeaderAnswer.Shown shown ->
-                Optional.of(decision.showing().of(shown.transaction(), group, decision.path()));
-            case LeaderAnswer.Refused refused -> Optional.of(answers.refused(refused, group, decision.path()));
-            case LeaderAnswer.Plain plain -> answers.plain(plain, decision.id(), group, decision.path());
-            case LeaderAnswer.KeyTaken taken -> throw new IllegalStateException("A decision has no key");
-            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("A decision is no barrier");
+    /** What this node can prove (rules U1 and U3): a decision stands whether or not there is a leader. */
+    private static Optional<LeaderAnswer> proved(Decision decision, Group group) {
+        OutcomeReader.Answer outcome = group.outcome(decision.id());
+        return switch (outcome.status()) {
+            case COMMITTED, ABORTED -> {
+                Transaction known = group.show(decision.id(), outcome);
+                yield Optional.of(
+                        outcome.committedOthersThan(decision.members())
+                                ? new LeaderAnswer.Refused(RequestRefusal.BRANCH_MISMATCH, known)
+                                : new LeaderAnswer.Shown(known, false));
+            }
+            case EXPIRED -> Optional.of(LeaderAnswer.Plain.EXPIRED);
+            case PENDING, NEVER_ISSUED -> Optional.empty();
         };
+    }
+
+    private Optional<ResponseEntity<?>> write(Optional<LeaderAnswer> answer, Decision asked, Group group) {
+        Function<LeaderAnswer.Shown, ResponseEntity<?>> outcome =
+                shown -> answers.outcome(asked.wanted(), shown.transaction(), group, asked.path());
+        return answer.flatMap(known -> answers.write(known, asked.id(), group, asked.path(), outcome));
     }
 }

@@ -16,17 +16,11 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class ErrorPage implements ErrorController {
 
-    private final ProblemResponses responses;
-
-    ErrorPage(ProblemResponses responses) {
-        this.responses = responses;
-    }
-
     @RequestMapping("/error")
     ResponseEntity<ProblemView> error(HttpServletRequest request) {
         Object status = request.getAttribute(RequestDispatcher.ERROR_STATUS_CODE);
         Object path = request.getAttribute(RequestDispatcher.ERROR_REQUEST_URI);
-        return responses.blank(
+        return ProblemResponses.blank(
                 status instanceof Integer code ? code : HttpStatus.NOT_FOUND.value(),
                 new HttpHeaders(),
                 path instanceof String text ? text : request.getRequestURI());

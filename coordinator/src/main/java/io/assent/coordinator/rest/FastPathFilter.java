@@ -1,18 +1,14 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.IncomingRequest;
-import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.CommitRequest;
-import io.assent.protocol.api.Headers;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -45,14 +41,11 @@ final class FastPathFilter extends OncePerRequestFilter {
     private final BeginController begins;
     private final DecisionController decisions;
     private final BatchController batches;
-    private final ProblemResponses problems;
 
-    FastPathFilter(
-            BeginController begins, DecisionController decisions, BatchController batches, ProblemResponses problems) {
+    FastPathFilter(BeginController begins, DecisionController decisions, BatchController batches) {
         this.begins = begins;
         this.decisions = decisions;
         this.batches = batches;
-        this.problems = problems;
     }
 
     @Override
@@ -96,7 +89,7 @@ final class FastPathFilter extends OncePerRequestFilter {
         try {
             batches.batch(read(request, BatchRequest.class), request, response);
         } catch (RuntimeException e) {
-            write(problems.of(e, request.getMethod(), request.getRequestURI()), response);
+            write(ProblemResponses.of(e, request.getMethod(), request.getRequestURI()), response);
         }
     }
 
@@ -119,17 +112,16 @@ final class FastPathFilter extends OncePerRequestFilter {
     }
 
     private ResponseEntity<?> answer(@Nullable String id, boolean commit, HttpServletRequest request) {
-        IncomingRequest incoming = IncomingRequest.of(request);
+
         try {
             if (id == null) {
-                List<String> keys = Collections.list(request.getHeaders(Headers.IDEMPOTENCY_KEY));
-                return begins.begin(read(request, BeginRequest.class), keys, Caller.of(request), incoming);
+                return begins.begin(read(request, BeginRequest.class), request);
             }
             return commit
-                    ? decisions.commit(id, read(request, CommitRequest.class), incoming)
-                    : decisions.abort(id, read(request, AbortRequest.class), incoming);
+                    ? decisions.commit(id, read(request, CommitRequest.class), request)
+                    : decisions.abort(id, read(request, AbortRequest.class), request);
         } catch (IOException | RuntimeException e) {
-            return problems.of(e, request.getMethod(), request.getRequestURI());
+            return ProblemResponses.of(e, request.getMethod(), request.getRequestURI());
         }
     }
 

@@ -7,6 +7,7 @@ import io.assent.protocol.api.ProblemView.FieldError;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -83,20 +84,16 @@ public final class FieldErrors {
      *
      * @return the constant, or null when the text is null or no name of one; the latter is noted
      */
-    public <E extends Enum<E>> @Nullable E constant(
-            @Nullable String text, Class<E> names, List<E> allowed, String field) {
+    public <E extends Enum<E>> @Nullable E constant(@Nullable String text, E[] allowed, String field) {
         if (text == null) {
             return null;
         }
-        for (E constant : names.getEnumConstants()) {
-            if (constant.name().equals(text) && allowed.contains(constant)) {
+        for (E constant : allowed) {
+            if (constant.name().equals(text)) {
                 return constant;
             }
         }
-        add(
-                field,
-                "must be one of "
-                        + String.join(", ", allowed.stream().map(Enum::name).toList()));
+        add(field, Arrays.stream(allowed).map(Enum::name).collect(Collectors.joining(", ", "must be one of ", "")));
         return null;
     }
 
@@ -124,16 +121,8 @@ public final class FieldErrors {
      * @throws RefusedRequestException when a field is wrong
      */
     public void throwIfAny() {
-        if (errors.isEmpty()) {
-            return;
+        if (!errors.isEmpty()) {
+            throw RefusedRequestException.ofFields(type, List.copyOf(errors));
         }
-        FieldError first = errors.getFirst();
-        String others = errors.size() == 1 ? "" : " (and " + (errors.size() - 1) + " more, see errors)";
-        throw new RefusedRequestException(
-                type,
-                "The field " + first.field() + " " + first.message() + others + ". Correct the request"
-                        + " and send it again.",
-                null,
-                List.copyOf(errors));
     }
 }

@@ -8,6 +8,7 @@ import io.assent.coordinator.routing.NoLeaderException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.springframework.http.ResponseEntity;
@@ -42,6 +43,16 @@ record LeaderCall(
         Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> answer, Group group);
     }
 
+    /** One that only a leader can answer, and that is asked again when no answer comes in this time. */
+    static LeaderCall of(
+            int home,
+            Duration timeout,
+            Function<Group, CompletableFuture<LeaderAnswer>> question,
+            BiFunction<LeaderAnswer, Group, Optional<ResponseEntity<?>>> writer) {
+        Responder responder = (answer, group) -> answer.flatMap(known -> writer.apply(known, group));
+        return new LeaderCall(home, Duration.ZERO, () -> timeout, question, responder, Optional::empty);
+    }
+
     /**
      * Brings it to the leader, here or elsewhere, and waits for the answer.
      *
@@ -53,7 +64,7 @@ record LeaderCall(
                     home,
                     request,
                     patience,
-                    group -> responder.respond(Waiting.on(question.apply(group), timeLeft.get()), group));
+                    group -> responder.respond(LeaderAnswer.await(question.apply(group), timeLeft.get()), group));
         } catch (NoLeaderException e) {
             return withoutLeader.get().orElseThrow(() -> e);
         }

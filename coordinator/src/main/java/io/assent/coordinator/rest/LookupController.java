@@ -1,43 +1,97 @@
 package io.assent.coordinator.rest;
 
+import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.Caller;
+import io.assent.protocol.MalformedTransactionIdException;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.state.OutcomeReader.Status;
 import jakarta.servlet.http.HttpServletRequest;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.core.JacksonException;
 
-/** {@code POST /v1/outcomes/lookup}. */
+/**
+ * Outcomes of many branches at once, for participants that recover. This node answers what it can prove (rules U1 to
+ * U5) and asks the leaders for the rest, once; what nobody proves is PENDING.
+ */
 @RestController
 final class LookupController {
 
+    private static final Logger LOG = LoggerFactory.getLogger(LookupController.class);
+    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final String PATH = "/v1/outcomes/lookup";
+    private static final Set<String> ANSWERS = Set.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
+
+    private final TransactionIds ids;
+    private final HostedGroups groups;
+    private final LeaderRouting routing;
     private final LimitProperties limits;
-    private final OutcomeLookup lookup;
 
-    LookupController(LimitProperties limits, OutcomeLookup lookup) {
+    LookupController(TransactionIds ids, HostedGroups groups, LeaderRouting routing, LimitProperties limits) {
+        this.ids = ids;
+        this.groups = groups;
+        this.routing = routing;
         this.limits = limits;
-        this.lookup = lookup;
     }
 
-    @PostMapping("/v1/outcomes/lookup")
+    /** A branch that was asked about; both texts are as the participant sent them. */
+    private record Question(String transaction, String branch) {
+        LookupAnswer.Item answered(Status outcome) {
+            return new LookupAnswer.Item(transaction, branch, outcome.name());
+        }
+    }
+
+    @PostMapping(PATH)
     LookupAnswer lookup(@RequestBody(required = false) @Nullable LookupRequest body, HttpServletRequest request) {
-        return lookup.answer(questions(body, Caller.of(request)), IncomingRequest.of(request));
+        List<Question> questions = questions(body, Caller.of(request));
+        Map<Question, LookupAnswer.Item> outcomes = new HashMap<>();
+        SortedMap<Integer, List<Question>> open = new TreeMap<>();
+        for (Question question : questions) {
+            Optional<TransactionId> id = parse(question.transaction());
+            Status known = id.isPresent() ? provenHere(id.get(), question.branch()) : Status.PENDING;
+            outcomes.put(question, question.answered(known));
+            if (id.isPresent() && known == Status.PENDING) {
+                open.computeIfAbsent(id.get().group(), any -> new ArrayList<>()).add(question);
+            }
+        }
+        SortedSet<String> horizons = new TreeSet<>(groups.horizons());
+        open.forEach((group, rest) -> askLeader(group, rest, IncomingRequest.of(request))
+                .ifPresent(told -> {
+                    told.outcomes().forEach(item -> outcomes.put(questionOf(item), item));
+                    horizons.addAll(told.horizons());
+                }));
+        return new LookupAnswer(questions.stream().map(outcomes::get).toList(), highest(horizons));
     }
 
-    private List<OutcomeLookup.Question> questions(@Nullable LookupRequest body, Caller caller) {
+    private List<Question> questions(@Nullable LookupRequest body, Caller caller) {
         FieldErrors errors = new FieldErrors();
         List<LookupRequest.@Nullable Item> items = body == null ? null : body.branches();
         if (items == null) {
-            errors.add("branches", "is missing");
-            errors.throwIfAny();
-            return List.of();
+            throw RefusedRequestException.ofField("branches", "is missing");
         }
         if (items.size() > limits.lookups()) {
             throw RefusedRequestException.of(
@@ -45,7 +99,7 @@ final class LookupController {
                     "The request asks about " + items.size() + " branches, and may ask about " + limits.lookups()
                             + ". Ask in several requests.");
         }
-        List<OutcomeLookup.Question> questions = new ArrayList<>(items.size());
+        List<Question> questions = new ArrayList<>(items.size());
         for (int i = 0; i < items.size(); i++) {
             LookupRequest.Item item = items.get(i);
             String transaction = item == null ? null : item.transaction();
@@ -54,11 +108,74 @@ final class LookupController {
                 String field = transaction == null ? "transaction" : "branch";
                 errors.add("branches[" + i + "]." + field, "is missing");
             } else {
-                questions.add(new OutcomeLookup.Question(transaction, branch));
+                questions.add(new Question(transaction, branch));
             }
         }
         errors.throwIfAny();
         questions.forEach(question -> caller.requireToSpeakFor(question.branch()));
         return questions;
+    }
+
+    private static Optional<TransactionId> parse(String text) {
+        try {
+            return Optional.of(TransactionId.parse(text));
+        } catch (MalformedTransactionIdException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Status provenHere(TransactionId id, String branch) {
+        if (!ids.isOfThisCluster(id)) {
+            return Status.EXPIRED;
+        }
+        Optional<Group> group = groups.founded(id.group());
+        if (group.isEmpty()) {
+            return Status.PENDING;
+        }
+        if (ids.isForged(id)) {
+            return Status.ABORTED; // It was never issued, so it never commits.
+        }
+        Status status = group.get().outcome(id).forBranch(branch);
+        if (status == Status.PENDING && id.protocol().asksAcceptors()) {
+            group.get().settle(id);
+        }
+        return status;
+    }
+
+    /** What the leader of a group says of exactly these questions; nothing when it is here, unknown or silent. */
+    private Optional<LookupAnswer> askLeader(int group, List<Question> questions, IncomingRequest request) {
+        List<LookupRequest.@Nullable Item> items = new ArrayList<>();
+        questions.forEach(question -> items.add(new LookupRequest.Item(question.transaction(), question.branch())));
+        IncomingRequest rest =
+                request.part(PATH, null, () -> RestJson.STRICT.writeValueAsBytes(new LookupRequest(items)));
+        return routing.askLeader(group, rest, PATIENCE)
+                .filter(answer -> answer.getStatusCode().isSameCodeAs(HttpStatus.OK))
+                .flatMap(this::parse)
+                .filter(told ->
+                        told.outcomes().stream().map(this::questionOf).toList().equals(questions))
+                .filter(told -> told.outcomes().stream().allMatch(item -> ANSWERS.contains(item.outcome())));
+    }
+
+    private Question questionOf(LookupAnswer.Item answer) {
+        return new Question(answer.transaction(), answer.branch());
+    }
+
+    private Optional<LookupAnswer> parse(ResponseEntity<byte[]> answer) {
+        try {
+            return Optional.ofNullable(answer.getBody())
+                    .map(body -> RestJson.STRICT.readValue(body, LookupAnswer.class));
+        } catch (JacksonException e) {
+            LOG.warn("A node answered a look-up in a way that this node does not understand: {}", e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** One horizon for each incarnation, the highest; the texts sort as the ids do. */
+    private static List<String> highest(SortedSet<String> horizons) {
+        SortedMap<String, String> byIncarnation = new TreeMap<>();
+        for (String horizon : horizons) {
+            byIncarnation.put(horizon.substring(0, TransactionId.INCARNATION_TEXT_LENGTH), horizon);
+        }
+        return List.copyOf(byIncarnation.values());
     }
 }

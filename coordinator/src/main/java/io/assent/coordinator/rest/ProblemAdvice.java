@@ -15,12 +15,6 @@ final class ProblemAdvice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProblemAdvice.class);
 
-    private final ProblemResponses responses;
-
-    ProblemAdvice(ProblemResponses responses) {
-        this.responses = responses;
-    }
-
     /** The client has gone; there is nobody to tell. */
     @ExceptionHandler
     void gone(AsyncRequestNotUsableException e) {
@@ -29,6 +23,6 @@ final class ProblemAdvice {
 
     @ExceptionHandler
     ResponseEntity<ProblemView> problem(Exception e, HttpServletRequest request) {
-        return responses.of(e, request.getMethod(), request.getRequestURI());
+        return ProblemResponses.of(e, request.getMethod(), request.getRequestURI());
     }
 }

@@ -1,13 +1,14 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.NoLeaderException;
+import io.assent.coordinator.routing.Problem;
 import io.assent.coordinator.routing.RefusedRequestException;
-import io.assent.coordinator.security.ForbiddenException;
-import io.assent.coordinator.security.UnauthenticatedException;
+import io.assent.coordinator.security.AccessRefusedException;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpHeaders;
@@ -15,7 +16,6 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.HttpMessageNotReadableException;
-import org.springframework.stereotype.Component;
 import org.springframework.web.ErrorResponse;
 import tools.jackson.core.JacksonException;
 
@@ -23,10 +23,11 @@ import tools.jackson.core.JacksonException;
  * Writes every error as problem details (RFC 9457) whose {@code detail} says what to do next; those that pass with time say
  * when to come back.
  */
-@Component
 final class ProblemResponses {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProblemResponses.class);
+
+    private ProblemResponses() {}
 
     /**
      * The answer.
@@ -34,7 +35,7 @@ final class ProblemResponses {
      * @param headers further headers; changed
      * @param instance path of the request
      */
-    ResponseEntity<ProblemView> answer(Problem problem, HttpHeaders headers, String instance) {
+    static ResponseEntity<ProblemView> answer(Problem problem, HttpHeaders headers, String instance) {
         int status = problem.type().status();
         if (status == HttpStatus.TOO_MANY_REQUESTS.value() || status == HttpStatus.SERVICE_UNAVAILABLE.value()) {
             // About a second, spread so that refused callers do not come back at once.
@@ -50,16 +51,11 @@ final class ProblemResponses {
      * @param method of the request
      * @param path of the request
      */
-    ResponseEntity<ProblemView> of(Exception failure, String method, String path) {
+    static ResponseEntity<ProblemView> of(Exception failure, String method, String path) {
         return switch (failure) {
-            case RefusedRequestException e -> answer(Problem.of(e), new HttpHeaders(), path);
-            case UnauthenticatedException e ->
-                answer(
-                        Problem.of(ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage())),
-                        new HttpHeaders(),
-                        path);
-            case ForbiddenException e ->
-                answer(Problem.of(ProblemType.FORBIDDEN, String.valueOf(e.getMessage())), new HttpHeaders(), path);
+            case RefusedRequestException e -> answer(e.problem(), new HttpHeaders(), path);
+            case AccessRefusedException e ->
+                answer(Problem.of(e.type(), String.valueOf(e.getMessage())), new HttpHeaders(), path);
             case HttpMessageNotReadableException e ->
                 answer(UnreadableBody.explain(e.getCause()), new HttpHeaders(), path);
             case JacksonException e -> answer(UnreadableBody.explain(e), new HttpHeaders(), path);
@@ -72,7 +68,7 @@ final class ProblemResponses {
         };
     }
 
-    private ResponseEntity<ProblemView> noLeader(NoLeaderException e, boolean read, String path) {
+    private static ResponseEntity<ProblemView> noLeader(NoLeaderException e, boolean read, String path) {
         HttpHeaders headers = new HttpHeaders();
         if (e.leader() != null) {
             headers.set(Headers.LEADER, e.leader());
@@ -91,10 +87,31 @@ final class ProblemResponses {
      * @param headers further headers, copied
      * @param instance path of the request
      */
-    ResponseEntity<ProblemView> blank(int status, HttpHeaders headers, String instance) {
+    static ResponseEntity<ProblemView> blank(int status, HttpHeaders headers, String instance) {
         HttpHeaders all = new HttpHeaders();
         all.putAll(headers);
         all.setContentType(MediaType.APPLICATION_PROBLEM_JSON);
-        return ResponseEntity.status(status).headers(all).body(HttpRefusals.view(status, instance));
+        return ResponseEntity.status(status).headers(all).body(view(status, instance));
+    }
+
+    /** A problem without a type of ours. */
+    static ProblemView view(int status, @Nullable String instance) {
+        HttpStatus known = HttpStatus.resolve(status);
+        String title = known == null ? "Error" : known.getReasonPhrase();
+        return ProblemView.blank(status, title, explain(status, title), instance);
+    }
+
+    private static String explain(int status, String title) {
+        return switch (status) {
+            case 404 -> "There is nothing at this path. The paths of the API are listed at /v3/api-docs.";
+            case 405 -> "This path does not take this method; the header Allow names those that it takes.";
+            case 406 -> "Answers are application/json and errors application/problem+json; accept both.";
+            case 415 -> "Send the body as JSON, with Content-Type: application/json.";
+            case 500 ->
+                "The coordinator failed inside; what the request did is not known. Read the transaction before you act,"
+                        + " or repeat the same commit, abort or keyed begin, which is safe. The log of this node tells"
+                        + " more.";
+            default -> "The request was refused: " + title + ". Correct it and send it again.";
+        };
     }
 }

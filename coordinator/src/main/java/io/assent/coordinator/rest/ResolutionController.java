@@ -11,7 +11,6 @@ import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.ResolutionRequest;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -68,19 +67,17 @@ final class ResolutionController {
         if (missing.isPresent()) {
             return missing.map(ResponseEntity.accepted()::body);
         }
-        return Waiting.on(group.resolve(transaction, resolution), limits.waitDefault())
-                .flatMap(answer -> {
-                    if (answer instanceof LeaderAnswer.Shown) {
-                        confirmations.used(transaction, resolution);
-                    }
-                    return write(answer, transaction, group, path);
-                });
+        return LeaderAnswer.await(group.resolve(transaction, resolution), limits.waitDefault())
+                .flatMap(answer -> answers.write(answer, transaction, group, path, shown -> {
+                    confirmations.used(transaction, resolution);
+                    return answers.ok(HttpStatus.OK, Views.of(shown.transaction()), group);
+                }));
     }
 
     private Group.Resolution read(ResolutionRequest given, Caller caller) {
         FieldErrors errors = new FieldErrors();
         String branch = required(given.branch(), LONGEST_PARTICIPANT, "branch", errors);
-        Outcome outcome = errors.constant(given.outcome(), Outcome.class, List.of(Outcome.values()), "outcome");
+        Outcome outcome = errors.constant(given.outcome(), Outcome.values(), "outcome");
         errors.require(given.outcome() != null, "outcome", "is missing");
         String by = operator(given.by(), caller, errors);
         String reason = required(given.reason(), limits.message(), "reason", errors);
@@ -105,16 +102,5 @@ final class ResolutionController {
         errors.require(text != null && !text.isBlank(), field, "is missing");
         errors.requireLength(text, longest, field);
         return text == null ? "" : text;
-    }
-
-    private Optional<ResponseEntity<?>> write(LeaderAnswer answer, TransactionId id, Group group, String path) {
-        return switch (answer) {
-            case LeaderAnswer.Shown shown ->
-                Optional.of(answers.ok(HttpStatus.OK, Views.of(shown.transaction()), group));
-            case LeaderAnswer.Refused refused -> Optional.of(answers.refused(refused, group, path));
-            case LeaderAnswer.Plain plain -> answers.plain(plain, id, group, path);
-            case LeaderAnswer.KeyTaken taken -> throw new IllegalStateException("A resolution has no key");
-            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("A resolution is no barrier");
-        };
     }
 }

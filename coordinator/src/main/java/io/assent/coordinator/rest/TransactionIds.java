@@ -2,13 +2,13 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
+import io.assent.coordinator.routing.Problem;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.GroupState;
-import java.util.List;
 import java.util.Optional;
 import org.springframework.stereotype.Component;
 
@@ -34,24 +34,19 @@ public final class TransactionIds {
         try {
             id = TransactionId.parse(text);
         } catch (MalformedTransactionIdException e) {
-            throw malformed(e.getMessage() + ". Use the id exactly as begin gave it.");
+            throw RefusedRequestException.ofId(e.getMessage());
         }
         if (isForged(id)) {
-            throw malformed("No coordinator of this cluster issued this id. Use the id exactly as begin gave it.");
+            throw RefusedRequestException.ofId("No coordinator of this cluster issued this id");
         }
         if (!isOfThisCluster(id)) {
-            throw new RefusedRequestException(
-                    ProblemType.EXPIRED,
+            String detail =
                     "The id is of a group that this cluster does not have, so its outcome is not known here. Ask an"
-                            + " operator, and never presume an outcome.",
-                    id,
-                    List.of());
+                            + " operator, and never presume an outcome.";
+            throw new RefusedRequestException(
+                    Problem.of(ProblemType.EXPIRED, detail).about(id));
         }
         return id;
-    }
-
-    private static RefusedRequestException malformed(String detail) {
-        return RefusedRequestException.of(ProblemType.MALFORMED_ID, detail);
     }
 
     /** Whether the cluster has the id's home group. */

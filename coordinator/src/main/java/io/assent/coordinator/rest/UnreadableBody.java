@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest;
 
+import io.assent.coordinator.routing.Problem;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView.FieldError;
 import java.util.List;
@@ -26,19 +27,13 @@ final class UnreadableBody {
                 ? "is not valid JSON: line " + malformed.getLocation().getLineNr() + ", column "
                         + malformed.getLocation().getColumnNr()
                 : "could not be read as JSON in UTF-8";
-        return Problem.of(
-                ProblemType.INVALID_REQUEST, "The body " + where + ". Correct it and send the request again.");
+        return ofField("", where);
     }
 
     private static Problem ofField(String field, String message) {
-        if (field.isEmpty()) {
-            return Problem.of(
-                    ProblemType.INVALID_REQUEST, "The body " + message + ". Correct it and send the request again.");
-        }
-        return Problem.of(
-                        ProblemType.INVALID_REQUEST,
-                        "The field " + field + " " + message + ". Correct it and send the request again.")
-                .with(List.of(new FieldError(field, message)));
+        String what = (field.isEmpty() ? "The body " : "The field " + field + " ") + message;
+        return Problem.of(ProblemType.INVALID_REQUEST, what + ". Correct it and send the request again.")
+                .with(field.isEmpty() ? List.of() : List.of(new FieldError(field, message)));
     }
 
     private static String expected(MismatchedInputException mismatch) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.springframework.stereotype.Component;
 
@@ -44,6 +45,12 @@ public final class BoundedWait {
         } finally {
             places.release();
         }
+    }
+
+    /** Waits in the same way until a condition holds; false when it does not. */
+    public boolean holds(BooleanSupplier condition) {
+        return until(() -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty())
+                .isPresent();
     }
 
     /** How long a request waits at most. */

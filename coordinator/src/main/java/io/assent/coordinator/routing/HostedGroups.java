@@ -34,6 +34,11 @@ public final class HostedGroups {
         return Optional.ofNullable(byNumber.get(number));
     }
 
+    /** The same, unless the replica is empty: then it knows nothing, not even which incarnation is ours. */
+    public Optional<Group> founded(int number) {
+        return group(number).filter(group -> group.state().founded() != null);
+    }
+
     /**
      * The horizons as they are written on the wire, one for each incarnation that has forgotten something: every id of
      * that incarnation that sorts at or below it is forgotten.

@@ -49,12 +49,6 @@ public record IncomingRequest(
                 request.getHeader(Headers.FORWARDED) != null);
     }
 
-    /** The same call, from the same caller, of another path with another body. */
-    public IncomingRequest withBody(String newMethod, String newTarget, byte[] newBody) {
-        byte[] copy = newBody.clone();
-        return new IncomingRequest(newMethod, newTarget, headers, () -> copy, forwarded);
-    }
-
     /** The same request, for whoever needs another form of answer than the caller. */
     public IncomingRequest inAnyForm() {
         SortedMap<String, String> own = new TreeMap<>(headers);
@@ -77,12 +71,6 @@ public record IncomingRequest(
             own.put(Headers.IDEMPOTENCY_KEY, key);
         }
         return new IncomingRequest("POST", path, own, ownBody, forwarded);
-    }
-
-    /** Path without query. */
-    public String path() {
-        int query = target.indexOf('?');
-        return query < 0 ? target : target.substring(0, query);
     }
 
     /** Never shows the headers: the secret is among them. */

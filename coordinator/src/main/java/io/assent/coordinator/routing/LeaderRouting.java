@@ -5,10 +5,12 @@ import io.assent.coordinator.leader.Log;
 import io.assent.protocol.api.Headers;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +91,7 @@ public final class LeaderRouting {
 
     /** The group, if this node leads it and is ready to answer. */
     public Optional<Group> ledHere(int group) {
-        return groups.group(group).filter(hosted -> hosted.leadership().ready());
+        return groups.group(group).filter(Group::isLedHere);
     }
 
     /** Base URL of the node that leads the group, where that is known. */
@@ -136,7 +138,7 @@ public final class LeaderRouting {
 
         Optional<ResponseEntity<?>> make() {
             Optional<Group> hosted = groups.group(group);
-            if (hosted.isPresent() && hosted.get().leadership().ready()) {
+            if (hosted.isPresent() && hosted.get().isLedHere()) {
                 return here.answer(hosted.get());
             }
             if (request.forwarded()) {
@@ -194,5 +196,28 @@ public final class LeaderRouting {
                 hints.remove(group);
             }
         }
+    }
+
+    /**
+     * The home group of a new transaction, which never changes (rule D1). With an idempotency key it is the owner of
+     * the key's slot (D2). Else it is the group led here that has the least to do, so that it needs no hop; else one
+     * whose leader is known; else any.
+     */
+    public int homeOf(@Nullable String key) {
+        if (key != null) {
+            return layout.groupOf(key);
+        }
+        if (layout.groups().size() == 1) {
+            return 0;
+        }
+        return groups.all().stream()
+                .filter(Group::isLedHere)
+                .min(Comparator.comparingInt(Group::openTransactions))
+                .or(() -> groups.all().stream()
+                        .filter(group -> group.leadership().leader() != null)
+                        .findFirst())
+                .map(Group::number)
+                .orElseGet(() ->
+                        ThreadLocalRandom.current().nextInt(layout.groups().size()));
     }
 }

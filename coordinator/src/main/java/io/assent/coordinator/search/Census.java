@@ -42,7 +42,7 @@ final class Census {
     /** What this node counts in a group; nothing where it does not lead. */
     Count of(Group group) {
         long now = clock.millis();
-        if (!group.leadership().ready()) {
+        if (!group.isLedHere()) {
             return new Count(now, 0, Map.of());
         }
         return counts.compute(

@@ -64,7 +64,7 @@ final class NodeSearch {
     }
 
     private static boolean isLed(Group group) {
-        return group.leadership().ready();
+        return group.isLedHere();
     }
 
     private boolean isWithoutLeader(Group group) {

@@ -48,7 +48,7 @@ final class OwedMetrics implements MeterBinder {
     }
 
     private static double pendingBranches(Group group) {
-        return group.leadership().ready()
+        return group.isLedHere()
                 ? group.state().open().stream()
                         .mapToInt(transaction -> transaction.owing().size())
                         .sum()

@@ -70,7 +70,7 @@ final class ParticipantsHere {
     private List<ParticipantsView.Endpoint> look() {
         Map<String, Enlisted> enlisted = new TreeMap<>();
         for (Group group : groups.all()) {
-            if (group.leadership().ready()) {
+            if (group.isLedHere()) {
                 group.open().forEach(listed -> note(listed, enlisted));
             }
         }

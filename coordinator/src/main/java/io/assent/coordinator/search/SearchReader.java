@@ -110,7 +110,7 @@ final class SearchReader {
     }
 
     private <E extends Enum<E>> @Nullable E constant(String field, Class<E> names) {
-        return errors.constant(one(field), names, Arrays.asList(names.getEnumConstants()), field);
+        return errors.constant(one(field), names.getEnumConstants(), field);
     }
 
     private @Nullable Set<Attention.Code> attention() {

@@ -1,6 +1,7 @@
 package io.assent.coordinator.security;
 
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
@@ -51,7 +52,7 @@ final class AccessFilter extends OncePerRequestFilter {
                 admitted = isKnownByCertificate(request) ? vouched(request, caller.name()) : request;
             }
         } catch (RuntimeException refusal) {
-            if (refusal instanceof UnauthenticatedException) {
+            if (refusal instanceof AccessRefusedException e && e.type() == ProblemType.UNAUTHENTICATED) {
                 response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
             }
             problems.resolveException(request, response, null, refusal);
@@ -103,7 +104,9 @@ final class AccessFilter extends OncePerRequestFilter {
         }
         PathContainer path = ServletRequestPathUtils.parse(request).pathWithinApplication();
         if (caller == null && !AccessRules.isOpen(request.getMethod(), path)) {
-            throw new UnauthenticatedException();
+            throw AccessRefusedException.unauthenticated(
+                    "This coordinator demands a secret. Send it as \"Authorization: Bearer <secret>\"; it is the"
+                            + " assent.security.secret of the coordinators, or that of a client in assent.security.clients.");
         }
         if (caller == null) {
             return Caller.STRANGER;

@@ -130,7 +130,7 @@ public final class AccessRules {
      * Demands the right to a route.
      *
      * @param path the path, or its template
-     * @throws ForbiddenException when the caller has not the role that it takes
+     * @throws AccessRefusedException when the caller has not the role that it takes
      * @throws ResponseStatusException when there is no such route: what has no rule is closed to clients
      */
     public static void require(Caller caller, String method, PathContainer path) {
@@ -143,7 +143,7 @@ public final class AccessRules {
         }
         Set<Role> enough = found.roles();
         if (enough != null && enough.stream().noneMatch(caller.roles()::contains)) {
-            throw ForbiddenException.ofRoles(caller, method + " " + found.path(), enough);
+            throw AccessRefusedException.ofRoles(caller, method + " " + found.path(), enough);
         }
     }
 

@@ -67,11 +67,11 @@ public record Caller(
     /**
      * Demands that it may speak for a participant.
      *
-     * @throws ForbiddenException when it may not
+     * @throws AccessRefusedException when it may not
      */
     public void requireToSpeakFor(String participant) {
         if (participants != null && !participants.contains(participant)) {
-            throw ForbiddenException.ofParticipant(this, participant);
+            throw AccessRefusedException.ofParticipant(this, participant);
         }
     }
 }

@@ -108,7 +108,7 @@ public final class Callers {
      * which one was nearly right.
      *
      * @param authorization the header's value, or null when it is missing
-     * @throws UnauthenticatedException when it has a token that is not good
+     * @throws AccessRefusedException when it has a token that is not good
      */
     @Nullable
     Caller identify(@Nullable String authorization) {

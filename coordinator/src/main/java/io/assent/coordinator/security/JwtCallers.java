@@ -78,7 +78,7 @@ final class JwtCallers {
     /**
      * Who calls.
      *
-     * @throws UnauthenticatedException when the token is not good
+     * @throws AccessRefusedException when the token is not good
      * @throws ResponseStatusException when nobody can tell now, because the issuer does not answer
      */
     Caller identify(String token) {
@@ -86,7 +86,7 @@ final class JwtCallers {
         try {
             jwt = decoder.decode(token);
         } catch (BadJwtException e) {
-            throw new UnauthenticatedException("The JSON Web Token is refused: " + e.getMessage()
+            throw AccessRefusedException.unauthenticated("The JSON Web Token is refused: " + e.getMessage()
                     + ". Send one that its issuer has just given out.");
         } catch (JwtException | JwtDecoderInitializationException e) {
             throw new ResponseStatusException(
@@ -97,7 +97,7 @@ final class JwtCallers {
         Object given = claim(jwt.getClaims(), settings.nameClaim());
         String name = given instanceof String text ? text : "";
         if (!NAME.matcher(name).matches()) {
-            throw new UnauthenticatedException("The claim " + settings.nameClaim()
+            throw AccessRefusedException.unauthenticated("The claim " + settings.nameClaim()
                     + " of the JSON Web Token is missing, or is no name: up to 128 visible ASCII characters.");
         }
         return Caller.client(name, roles(jwt), words(claim(jwt.getClaims(), settings.participantsClaim())));

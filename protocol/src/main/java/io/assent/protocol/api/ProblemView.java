@@ -36,4 +36,9 @@ public record ProblemView(
      * @param message what is wrong with it
      */
     public record FieldError(String field, String message) {}
+
+    /** A problem without a type of Assent's: its status alone tells (RFC 9457 section 4.2.1). */
+    public static ProblemView blank(int status, String title, String detail, @Nullable String instance) {
+        return new ProblemView("about:blank", title, status, detail, instance, null, null, null, null, null);
+    }
 }

@@ -1,6 +1,8 @@
 package io.assent.protocol.state;
 
 import io.assent.protocol.AbortReason;
+import io.assent.protocol.CommitMember;
+import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import java.util.List;
@@ -67,6 +69,17 @@ public final class OutcomeReader {
                 case NEVER_ISSUED -> Status.PENDING;
                 case ABORTED, PENDING, EXPIRED -> status;
             };
+        }
+
+        /** Whether it has committed with other participants than an initiator names, if that names any. */
+        public boolean committedOthersThan(@Nullable List<CommitMember> named) {
+            return status == Status.COMMITTED
+                    && named != null
+                    && !CommitMember.nameAll(
+                            named,
+                            members.stream()
+                                    .map(m -> Member.of(m.participant(), ""))
+                                    .toList());
         }
     }
 

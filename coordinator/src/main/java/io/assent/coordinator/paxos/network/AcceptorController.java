@@ -111,7 +111,7 @@ final class AcceptorController {
                     field + ".transaction", "is of a transaction that runs " + id.protocol() + " and has no acceptors");
         }
         if (isForged(id)) {
-            throw malformed("No coordinator of this cluster issued the id of " + field);
+            throw RefusedRequestException.ofId("No coordinator of this cluster issued the id of " + field);
         }
         Registered registered;
         try {
@@ -245,10 +245,6 @@ final class AcceptorController {
         }
     }
 
-    private static RefusedRequestException malformed(@Nullable String why) {
-        return RefusedRequestException.of(ProblemType.MALFORMED_ID, why + ". Use the id exactly as begin gave it.");
-    }
-
     /** Reads each item of a list, which is told the name of its field; one that is wrong ends the request. */
     private static <F, T> List<T> read(String name, @Nullable List<F> items, BiFunction<F, String, T> reader) {
         if (items == null) {
@@ -266,7 +262,7 @@ final class AcceptorController {
             try {
                 read.add(reader.apply(item, field));
             } catch (MalformedTransactionIdException e) {
-                throw malformed(e.getMessage());
+                throw RefusedRequestException.ofId(e.getMessage());
             } catch (IllegalArgumentException | JacksonException e) {
                 throw RefusedRequestException.ofField(field, "cannot be asked of an acceptor (" + e.getMessage() + ")");
             }

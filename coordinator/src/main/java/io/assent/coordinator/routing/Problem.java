@@ -1,6 +1,5 @@
-package io.assent.coordinator.rest;
+package io.assent.coordinator.routing;
 
-import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param errors the wrong fields; empty when none is
  * @param current the decided transaction, or null
  */
-record Problem(
+public record Problem(
         ProblemType type,
         String detail,
         @Nullable String transaction,
@@ -27,54 +26,40 @@ record Problem(
         List<ProblemView.FieldError> errors,
         @Nullable TransactionView current) {
 
-    Problem {
-        errors = List.copyOf(errors);
-    }
-
     /** A problem of no transaction in particular. */
-    static Problem of(ProblemType type, String detail) {
+    public static Problem of(ProblemType type, String detail) {
         return new Problem(type, detail, null, null, List.of(), null);
     }
 
-    /** Why a request was refused. */
-    static Problem of(RefusedRequestException refusal) {
-        TransactionId id = refusal.transaction();
-        return new Problem(
-                refusal.type(),
-                String.valueOf(refusal.getMessage()),
-                id == null ? null : id.toString(),
-                null,
-                refusal.errors(),
-                null);
-    }
-
-    /** A problem of a transaction. */
-    static Problem of(ProblemType type, String detail, TransactionId transaction) {
-        return new Problem(type, detail, transaction.toString(), null, List.of(), null);
+    /** An id whose term's leader knows that it did not issue it. */
+    public static Problem neverIssued() {
+        return of(
+                ProblemType.NOT_FOUND,
+                "The leader of the id's term never issued it. Use the id exactly as begin gave it.");
     }
 
     /** The same problem of this transaction. */
-    Problem about(TransactionId id) {
+    public Problem about(TransactionId id) {
         return new Problem(type, detail, id.toString(), reason, errors, current);
     }
 
     /** The same problem with the reason of an abort. */
-    Problem because(@Nullable ReasonView why) {
+    public Problem because(@Nullable ReasonView why) {
         return new Problem(type, detail, transaction, why, errors, current);
     }
 
     /** The same problem with wrong fields. */
-    Problem with(List<ProblemView.FieldError> fields) {
+    public Problem with(List<ProblemView.FieldError> fields) {
         return new Problem(type, detail, transaction, reason, fields, current);
     }
 
     /** The same problem with the transaction as it stands. */
-    Problem with(TransactionView standing) {
+    public Problem with(TransactionView standing) {
         return new Problem(type, detail, transaction, reason, errors, standing);
     }
 
     /** The form in which it is sent; {@code instance} is the path of the request. */
-    ProblemView toView(String instance) {
+    public ProblemView toView(String instance) {
         return new ProblemView(
                 type.urn(),
                 type.title(),

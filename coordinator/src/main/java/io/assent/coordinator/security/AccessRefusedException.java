@@ -1,0 +1,48 @@
+package io.assent.coordinator.security;
+
+import io.assent.protocol.api.ProblemType;
+import java.util.Collection;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** A caller is not known, or has no right to what it asks for; the message says what it takes. */
+public final class AccessRefusedException extends RuntimeException {
+
+    private static final int LONGEST_SHOWN = 64;
+
+    private final ProblemType type;
+
+    private AccessRefusedException(ProblemType type, String message) {
+        super(message, null, false, false);
+        this.type = type;
+    }
+
+    /** UNAUTHENTICATED or FORBIDDEN. */
+    public ProblemType type() {
+        return type;
+    }
+
+    static AccessRefusedException unauthenticated(String message) {
+        return new AccessRefusedException(ProblemType.UNAUTHENTICATED, message);
+    }
+
+    static AccessRefusedException ofRoles(Caller caller, String what, Collection<Role> needed) {
+        String missing = needed.isEmpty()
+                ? "the secret of assent.security.secret, which no client replaces there"
+                : new TreeSet<>(needed).stream().map(Role::name).collect(Collectors.joining(" or ", "the role ", ""));
+        return new AccessRefusedException(
+                ProblemType.FORBIDDEN,
+                "The client \"" + caller.description() + "\" has no right to " + what
+                        + ": it needs " + missing + ". An operator can change that in assent.security.clients of every"
+                        + " coordinator.");
+    }
+
+    static AccessRefusedException ofParticipant(Caller caller, String participant) {
+        String shown = participant.length() <= LONGEST_SHOWN ? participant : participant.substring(0, LONGEST_SHOWN);
+        return new AccessRefusedException(
+                ProblemType.FORBIDDEN,
+                "The client \"" + caller.description() + "\" has no right to speak for the"
+                        + " participant \"" + shown + "\". An operator can name it in participants of the client, in"
+                        + " assent.security.clients of every coordinator.");
+    }
+}
