@@ -1,7 +1,11 @@
 package io.assent.coordinator.history;
 
-import io.assent.coordinator.history.EventsHere.Share;
+import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.rest.TransactionIds;
+import io.assent.coordinator.rest.Views;
+import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
 import io.assent.coordinator.routing.Problem;
@@ -15,7 +19,8 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -28,31 +33,54 @@ final class EventsController {
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final TransactionIds ids;
+    private final ClusterLayout layout;
+    private final HostedGroups groups;
+    private final History history;
     private final OtherNodes others;
-    private final EventsHere here;
 
-    EventsController(TransactionIds ids, OtherNodes others, EventsHere here) {
+    EventsController(
+            TransactionIds ids, ClusterLayout layout, HostedGroups groups, History history, OtherNodes others) {
         this.ids = ids;
+        this.layout = layout;
+        this.groups = groups;
+        this.history = history;
         this.others = others;
-        this.here = here;
     }
+
+    /**
+     * What one node tells, for the node that asked all of them.
+     *
+     * @param status what it can prove of the outcome, or null where it holds no replica
+     */
+    record Share(@Nullable Status status, List<EventView> events, boolean complete) {}
 
     @GetMapping("/v1/transactions/{id}/events")
     ResponseEntity<?> events(@PathVariable String id, HttpServletRequest request) {
         TransactionId transaction = ids.read(id);
         IncomingRequest incoming = IncomingRequest.of(request);
-        Share own = here.find(transaction);
+        Share own = find(transaction);
         if (incoming.forwarded()) {
             return ResponseEntity.ok(own);
         }
         List<Share> shares = own.complete()
                 ? List.of(own)
-                : Stream.concat(
-                                Stream.of(own),
-                                others.ask(incoming, Share.class, PATIENCE).stream()
-                                        .flatMap(told -> Stream.ofNullable(told.answer())))
-                        .toList();
+                : others.ask(incoming, Share.class, PATIENCE).after(own);
         return ResponseEntity.ok(merge(transaction, shares));
+    }
+
+    private Share find(TransactionId id) {
+        Optional<Group> group = groups.founded(id.group());
+        Timeline timeline = group.map(hosted -> hosted.timeline(id))
+                .filter(noted -> !noted.events().isEmpty())
+                .or(() -> history.find(id).map(Finished::told))
+                .orElse(Timeline.NONE);
+        Status status = group.map(hosted -> hosted.outcome(id).status()).orElse(null);
+        return new Share(
+                status,
+                timeline.events().stream()
+                        .map(event -> Views.of(event, layout.self().id()))
+                        .toList(),
+                timeline.complete());
     }
 
     /** What one leader saw from the begin to now is all. What several saw may have gaps between them. */

@@ -94,6 +94,11 @@ public record Transaction(
         public boolean isForgotten() {
             return FORGOTTEN.equals(lastError);
         }
+
+        /** Whether it has promised to commit, and not confirmed the outcome. */
+        public boolean isInDoubt() {
+            return state == BranchState.PREPARED || state == BranchState.PRE_COMMITTED;
+        }
     }
 
     /** What became of the messages to one branch. */

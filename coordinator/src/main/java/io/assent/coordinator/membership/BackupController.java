@@ -22,11 +22,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.io.InputStreamResource;
-import org.springframework.http.ContentDisposition;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
@@ -68,7 +66,7 @@ final class BackupController {
             @PathVariable String group,
             @RequestParam(defaultValue = LINEARIZABLE) String consistency,
             HttpServletRequest request) {
-        ClusterLayout.Group placed = NamedGroup.in(layout, group);
+        ClusterLayout.Group placed = layout.namedGroup(group);
         Log log = logs.of(placed.id()).orElseThrow(() -> notHere(placed));
         if (consistency.equals(LOCAL)) {
             return copy(log, log.appliedIndex(), request);
@@ -104,13 +102,9 @@ final class BackupController {
         // Under PAXOS_COMMIT an outcome is told when the acceptors have chosen it, and the log learns it later.
         List<TransactionId> ahead =
                 led.open().map(Listed::id).filter(id -> isAhead(led, id)).toList();
-        Optional<Boolean> learned = wait.until(
-                () -> ahead.stream().anyMatch(id -> isAhead(led, id)) ? Optional.empty() : Optional.of(true));
-        LeaderAnswer reached = led.barrier()
-                .completeOnTimeout(
-                        LeaderAnswer.Plain.LEADER_CHANGED, wait.longest().toMillis(), TimeUnit.MILLISECONDS)
-                .join();
-        return learned.isPresent() && reached instanceof LeaderAnswer.Barrier barrier
+        boolean learned = wait.holds(() -> ahead.stream().noneMatch(id -> isAhead(led, id)));
+        LeaderAnswer reached = LeaderAnswer.await(led.barrier(), wait.longest()).orElse(null);
+        return learned && reached instanceof LeaderAnswer.Barrier barrier
                 ? Optional.of(barrier.index())
                 : Optional.empty();
     }
@@ -124,9 +118,7 @@ final class BackupController {
 
     private ResponseEntity<?> copy(Log log, long index, HttpServletRequest request) {
         int group = log.state().group();
-        Optional<Boolean> applied =
-                wait.until(() -> log.appliedIndex() >= index ? Optional.of(true) : Optional.empty());
-        if (applied.isEmpty()) {
+        if (!wait.holds(() -> log.appliedIndex() >= index)) {
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
                     "This node has applied index " + log.appliedIndex() + " and the leader " + index
@@ -143,12 +135,7 @@ final class BackupController {
             return ResponseEntity.ok()
                     .contentType(MediaType.APPLICATION_OCTET_STREAM)
                     .contentLength(backup.length())
-                    .header(
-                            HttpHeaders.CONTENT_DISPOSITION,
-                            ContentDisposition.attachment()
-                                    .filename("group-" + group + ".backup")
-                                    .build()
-                                    .toString())
+                    .header(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=\"group-" + group + ".backup\"")
                     .body(new InputStreamResource(backup.content()));
         } catch (IOException e) {
             LOG.error("group={} could not be backed up", group, e);

@@ -2,6 +2,8 @@ package io.assent.coordinator.membership;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.membership.MembersController.MembersForm;
+import io.assent.coordinator.membership.MembersController.ReplicaForm;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.paxos.network.Identities;
 import io.assent.coordinator.paxos.network.NodeClient;
@@ -24,7 +26,6 @@ import org.springframework.core.retry.RetryException;
 import org.springframework.core.retry.RetryPolicy;
 import org.springframework.core.retry.RetryTemplate;
 import org.springframework.stereotype.Component;
-import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -55,9 +56,7 @@ public final class Joining {
     private final Identities identities;
 
     /** Nodes of the next version may tell more. */
-    private final JsonMapper json = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .build();
+    private final JsonMapper json = JsonMapper.shared();
 
     Joining(ClusterLayout layout, Logs logs, NodeClient client, Identities identities) {
         this.layout = layout;

@@ -7,7 +7,6 @@ import io.assent.coordinator.security.Credentials;
 import io.assent.coordinator.security.SigningKey;
 import io.assent.protocol.api.CoordinatorSignature;
 import io.assent.protocol.api.KeysView;
-import io.assent.protocol.api.MissingNodeView;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,17 +32,10 @@ final class KeysController {
 
     @GetMapping("/v1/keys")
     KeysView keys(HttpServletRequest request) {
+        var told = others.ask(IncomingRequest.of(request), KeysView.class, PATIENCE);
         List<KeysView.Key> keys = new ArrayList<>();
         keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey()));
-        List<MissingNodeView> missing = new ArrayList<>();
-        for (OtherNodes.Told<KeysView> told : others.ask(IncomingRequest.of(request), KeysView.class, PATIENCE)) {
-            KeysView view = told.answer();
-            if (view == null) {
-                missing.add(new MissingNodeView(told.node(), told.trouble()));
-            } else {
-                keys.addAll(view.keys());
-            }
-        }
-        return new KeysView(keys, missing);
+        told.answers().values().forEach(view -> keys.addAll(view.keys()));
+        return new KeysView(keys, told.missing());
     }
 }

@@ -1,25 +1,33 @@
 package io.assent.coordinator.membership;
 
+import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.security.Caller;
 import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** What a node that has lost its data asks of the leaders of its groups. */
+/** Changes who has a replica of a group, and who of them leads. */
 @RestController
-@Hidden // Only nodes ask this.
 final class MembersController {
 
     static final String PATH = "/v1/cluster/members";
+
+    private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -31,28 +39,65 @@ final class MembersController {
         this.routing = routing;
     }
 
+    /** Which node is to lead. */
+    record LeaderForm(@Nullable String node) {}
+
+    /** Which replica a node is to have in a group, null for none. */
+    record ReplicaForm(
+            @Nullable Integer group,
+            @Nullable String node,
+            @Nullable String replica) {}
+
+    /** The replicas of a group, as {@link Log.Members} tells them. */
+    record MembersForm(
+            @Nullable Integer group,
+            @Nullable List<String> members,
+            @Nullable String obstacle) {}
+
     /**
      * Which replica a node has in a group. One that was lost leaves when its leader has not heard of it for 5 s; a new one
      * comes in when it has caught up. While that is not done, the answer says what is in the way.
      */
+    @Hidden // Only nodes ask this.
     @PostMapping(PATH)
     ResponseEntity<?> settle(@RequestBody(required = false) @Nullable ReplicaForm body, HttpServletRequest request) {
-        Integer group = body == null ? null : body.group();
-        String node = body == null ? null : body.node();
-        ClusterLayout.Group placed = layout.group(group == null ? -1 : group)
-                .orElseThrow(() -> RefusedRequestException.ofField("group", "must be a group of the cluster"));
+        ReplicaForm wanted = body == null ? new ReplicaForm(null, null, null) : body;
+        return atLeader(String.valueOf(wanted.group()), wanted.node(), request, (log, node) -> {
+            Log.Members members =
+                    log.settle(node, wanted.replica()).toCompletableFuture().join();
+            return ResponseEntity.ok(
+                    new MembersForm(wanted.group(), List.copyOf(members.replicas()), members.obstacle()));
+        });
+    }
+
+    /** Lets an operator choose who leads, for instance before a host is taken down. */
+    @PostMapping("/v1/cluster/groups/{group}/leader")
+    ResponseEntity<?> lead(
+            @PathVariable String group,
+            @RequestBody(required = false) @Nullable LeaderForm body,
+            HttpServletRequest request) {
+        String caller = Caller.of(request).description();
+        return atLeader(group, body == null ? null : body.node(), request, (log, node) -> {
+            int number = log.state().group();
+            AUDIT.info("An operator hands a group over: group={} node={} caller=\"{}\"", number, node, caller);
+            log.handOver(replica -> log.status().replicas().stream()
+                    .anyMatch(known -> known.node().equals(node) && replica.equals(known.id())));
+            return ResponseEntity.accepted().build();
+        });
+    }
+
+    /** Checks that the group is placed on the node, and has the leader's log changed. */
+    private ResponseEntity<?> atLeader(
+            String group,
+            @Nullable String node,
+            HttpServletRequest request,
+            BiFunction<Log, String, ResponseEntity<?>> change) {
+        ClusterLayout.Group placed = layout.namedGroup(group);
         if (node == null
                 || placed.replicas().stream().noneMatch(holder -> holder.id().equals(node))) {
             throw RefusedRequestException.ofField("node", "must be a node that holds a replica of the group");
         }
-        String replica = body == null ? null : body.replica();
-        return routing.atLeader(
-                placed.id(),
-                IncomingRequest.of(request),
-                Duration.ZERO,
-                led -> logs.of(placed.id())
-                        .map(log -> ResponseEntity.ok(MembersForm.of(
-                                placed.id(),
-                                log.settle(node, replica).toCompletableFuture().join()))));
+        LeaderRouting.Here here = led -> logs.of(placed.id()).map(log -> change.apply(log, node));
+        return routing.atLeader(placed.id(), IncomingRequest.of(request), Duration.ZERO, here);
     }
 }

@@ -1,9 +1,11 @@
 package io.assent.coordinator.rest;
 
+import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BranchView;
+import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionView;
@@ -68,6 +70,12 @@ public final class Views {
                 branch.vote() == null ? null : branch.vote().name(),
                 branch.attempts() == 0 ? null : branch.attempts(),
                 branch.lastError());
+    }
+
+    /** What happened while this node led. */
+    public static EventView of(Timeline.Event event, String node) {
+        String at = INSTANT.format(Instant.ofEpochMilli(event.at()));
+        return new EventView(at, node, event.type().name(), event.branch(), event.detail());
     }
 
     static @Nullable ReasonView of(@Nullable AbortReason reason) {

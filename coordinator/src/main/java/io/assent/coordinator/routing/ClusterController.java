@@ -4,6 +4,9 @@ import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.SlotsView;
 import io.assent.protocol.state.SlotRange;
 import jakarta.servlet.http.HttpServletRequest;
+import java.time.Duration;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
@@ -14,17 +17,43 @@ final class ClusterController {
     /** The number of groups cannot be changed, and so the slots stay where they are. */
     private static final long SLOTS_VERSION = 1;
 
-    private final ClusterPicture picture;
-    private final ClusterLayout layout;
+    private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-    ClusterController(ClusterPicture picture, ClusterLayout layout) {
-        this.picture = picture;
+    /** So long one view serves all callers, so that many cost the other nodes no more than one. */
+    private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private final ClusterLayout layout;
+    private final OwnView ownView;
+    private final OtherNodes others;
+    private final ReentrantLock asking = new ReentrantLock();
+    private @Nullable ClusterView last;
+    private long lastAt;
+
+    ClusterController(ClusterLayout layout, OwnView ownView, OtherNodes others) {
         this.layout = layout;
+        this.ownView = ownView;
+        this.others = others;
     }
 
+    /** This node's own view, completed by those of the others unless one of them asks. */
     @GetMapping("/v1/cluster")
     ClusterView cluster(HttpServletRequest request) {
-        return picture.take(IncomingRequest.of(request));
+        IncomingRequest incoming = IncomingRequest.of(request);
+        if (incoming.forwarded() || layout.isAlone()) {
+            return ownView.take();
+        }
+        asking.lock();
+        try {
+            if (last == null || System.nanoTime() - lastAt >= FRESH_NANOS) {
+                last = new ClusterMerge(others.ask(incoming, ClusterView.class, PATIENCE)
+                                .after(ownView.take()))
+                        .view();
+                lastAt = System.nanoTime();
+            }
+            return last;
+        } finally {
+            asking.unlock();
+        }
     }
 
     @GetMapping("/v1/cluster/slots")

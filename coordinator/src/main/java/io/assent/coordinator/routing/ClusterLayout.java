@@ -138,6 +138,18 @@ public final class ClusterLayout {
         return id >= 0 && id < groups.size() ? Optional.of(groups.get(id)) : Optional.empty();
     }
 
+    /**
+     * The group whose number a request names.
+     *
+     * @throws RefusedRequestException when the cluster has none of this number
+     */
+    public Group namedGroup(String number) {
+        return Optional.of(number)
+                .filter(text -> text.matches("[0-9]{1,5}"))
+                .flatMap(text -> group(Integer.parseInt(text)))
+                .orElseThrow(() -> RefusedRequestException.ofField("group", "must be a group of the cluster"));
+    }
+
     /** The node with this name, or nothing. */
     public Optional<Node> node(@Nullable String id) {
         return nodes.stream().filter(node -> Objects.equals(node.id(), id)).findFirst();

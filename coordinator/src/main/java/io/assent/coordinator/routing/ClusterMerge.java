@@ -6,21 +6,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one picture of what several nodes see, each of which is sure of itself only. */
-final class ClusterMerge {
-
-    private final ClusterView own;
-    private final List<ClusterView> all;
-
-    ClusterMerge(ClusterView own, List<ClusterView> others) {
-        this.own = own;
-        this.all = Stream.concat(Stream.of(own), others.stream()).toList();
-    }
+/** Makes one view of those of several nodes, this one's first, each of which is sure of itself only. */
+record ClusterMerge(List<ClusterView> all) {
 
     ClusterView view() {
+        ClusterView own = all.getFirst();
         return new ClusterView(
                 own.nodes().stream().map(this::node).toList(),
                 own.groups().stream().map(this::group).toList(),

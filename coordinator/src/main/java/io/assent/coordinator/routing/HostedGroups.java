@@ -8,10 +8,10 @@ import io.assent.protocol.state.LogRecord;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The groups of which this node holds a replica. Immutable. */
@@ -45,9 +45,7 @@ public final class HostedGroups {
      */
     public List<String> horizons() {
         return byNumber.values().stream()
-                .map(group -> horizon(group.state()))
-                .filter(Objects::nonNull)
-                .map(Objects::requireNonNull)
+                .flatMap(group -> Stream.ofNullable(horizon(group.state())))
                 .toList();
     }
 

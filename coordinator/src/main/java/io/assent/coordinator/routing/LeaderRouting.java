@@ -137,10 +137,11 @@ public final class LeaderRouting {
         }
 
         Optional<ResponseEntity<?>> make() {
-            Optional<Group> hosted = groups.group(group);
-            if (hosted.isPresent() && hosted.get().isLedHere()) {
-                return here.answer(hosted.get());
+            Optional<Group> led = ledHere(group);
+            if (led.isPresent()) {
+                return here.answer(led.get());
             }
+            Optional<Group> hosted = groups.group(group);
             if (request.forwarded()) {
                 // It waits here for this node's own leadership, and goes back when another one leads.
                 if (hosted.isEmpty() || isOther(hosted.get().leadership())) {
@@ -162,13 +163,8 @@ public final class LeaderRouting {
             if (hint != null) {
                 return Optional.of(hint);
             }
-            List<ClusterLayout.Node> others = layout.group(group).stream()
-                    .flatMap(placed -> placed.replicas().stream())
-                    .filter(node -> !node.equals(layout.self()))
-                    .toList();
-            return others.isEmpty()
-                    ? Optional.empty()
-                    : Optional.ofNullable(others.get(asked++ % others.size()).url());
+            List<String> others = layout.others(layout.groups().get(group).replicas());
+            return others.isEmpty() ? Optional.empty() : Optional.of(others.get(asked++ % others.size()));
         }
 
         private Optional<ResponseEntity<?>> forward(String url) {
@@ -189,8 +185,7 @@ public final class LeaderRouting {
 
         /** Only a configured node is believed: the secret goes where the hint points. */
         private void noteLeader(@Nullable String url) {
-            boolean known = layout.nodes().stream().anyMatch(node -> url != null && url.equals(node.url()));
-            if (known && url != null && !url.equals(layout.self().url())) {
+            if (url != null && layout.others(layout.nodes()).contains(url)) {
                 hints.put(group, url);
             } else {
                 hints.remove(group);

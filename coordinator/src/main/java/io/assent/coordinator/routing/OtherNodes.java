@@ -1,24 +1,29 @@
 package io.assent.coordinator.routing;
 
+import io.assent.protocol.api.MissingNodeView;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
+import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Asks all other nodes at the same time what a caller asked this one: for answers that are made of what each knows. */
@@ -31,19 +36,18 @@ public final class OtherNodes implements DisposableBean {
     private final Forwarder forwarder;
     private final ExecutorService askers = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** Nodes of the next version may tell more. */
-    private final JsonMapper lenient = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .build();
-
     /**
-     * What came of asking one node.
+     * What the other nodes have told, each in the order of the layout.
      *
-     * @param node its id
-     * @param answer what it said, or null
-     * @param trouble why there is no answer, a sentence for an operator; empty when there is one
+     * @param answers by the id of the node
+     * @param missing who gave none, and why
      */
-    public record Told<T>(String node, @Nullable T answer, String trouble) {}
+    public record Told<T>(Map<String, T> answers, List<MissingNodeView> missing) {
+        /** This node's own part, then those of the others. */
+        public List<T> after(T own) {
+            return Stream.concat(Stream.of(own), answers.values().stream()).toList();
+        }
+    }
 
     OtherNodes(ClusterLayout layout, Forwarder forwarder) {
         this.layout = layout;
@@ -55,48 +59,55 @@ public final class OtherNodes implements DisposableBean {
      *
      * @param form what they answer with
      * @param patience how long each has
-     * @return one for each other node, in the order of the layout
      */
-    public <T> List<Told<T>> ask(IncomingRequest request, Class<T> form, Duration patience) {
-        if (request.forwarded()) {
-            return List.of();
-        }
-        List<CompletableFuture<Told<T>>> asked = new ArrayList<>();
+    public <T> Told<T> ask(IncomingRequest request, Class<T> form, Duration patience) {
+        Map<ClusterLayout.Node, CompletableFuture<T>> asked = new LinkedHashMap<>();
         for (ClusterLayout.Node node : layout.nodes()) {
             String url = node.url();
-            if (url != null && !node.equals(layout.self())) {
+            if (url != null && !node.equals(layout.self()) && !request.forwarded()) {
+                CompletableFuture<T> answer =
+                        CompletableFuture.supplyAsync(() -> ask(url, request, form, patience), askers);
                 // The client's own limit ends with the headers; this one holds for the body too.
-                asked.add(CompletableFuture.supplyAsync(() -> ask(node.id(), url, request, form, patience), askers)
-                        .completeOnTimeout(silent(node.id(), patience), patience.toMillis(), TimeUnit.MILLISECONDS));
+                asked.put(node, answer.orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS));
             }
         }
-        return asked.stream().map(CompletableFuture::join).toList();
+        Told<T> told = new Told<>(new LinkedHashMap<>(), new ArrayList<>());
+        asked.forEach((node, answer) -> {
+            try {
+                told.answers().put(node.id(), answer.join());
+            } catch (CompletionException e) {
+                LOG.debug("A node did not tell what it knows: url={}", node.url(), e);
+                told.missing().add(new MissingNodeView(node.id(), trouble(e, node, patience)));
+            }
+        });
+        return told;
     }
 
-    private <T> Told<T> ask(String node, String url, IncomingRequest request, Class<T> form, Duration patience) {
+    private <T> T ask(String url, IncomingRequest request, Class<T> form, Duration patience) {
         try {
             ResponseEntity<byte[]> answer = forwarder.forward(request, url, patience);
-            byte[] body = answer.getBody();
-            return answer.getStatusCode().isSameCodeAs(HttpStatus.OK) && body != null
-                    ? new Told<>(node, lenient.readValue(body, form), "")
-                    : new Told<>(
-                            node, null, "It answered " + answer.getStatusCode().value() + ".");
-        } catch (IOException | JacksonException | RefusedRequestException e) {
-            LOG.debug("A node did not tell what it knows: url={}", url, e);
-            return switch (e) {
-                case HttpTimeoutException timeout -> silent(node, patience);
-                case ConnectException refused -> new Told<>(node, null, "It cannot be reached at " + url + ".");
-                case JacksonException unreadable ->
-                    new Told<>(node, null, "Its answer cannot be read: it may run another version.");
-                case RefusedRequestException many ->
-                    new Told<>(node, null, "It was not asked: this node waits for too many answers already.");
-                default -> new Told<>(node, null, "The connection to it broke.");
-            };
+            if (!answer.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
+                throw new ResponseStatusException(answer.getStatusCode());
+            }
+            // Not the strict mapper of requests: nodes of the next version may tell more.
+            return JsonMapper.shared().readValue(answer.getBody(), form);
+        } catch (IOException e) {
+            throw new CompletionException(e);
         }
     }
 
-    private static <T> Told<T> silent(String node, Duration patience) {
-        return new Told<>(node, null, "It gave no answer within " + patience.toMillis() / 1000.0 + " s.");
+    private static String trouble(CompletionException failure, ClusterLayout.Node node, Duration patience) {
+        String silent = "It gave no answer within " + patience.toMillis() / 1000.0 + " s.";
+        return switch (failure.getCause()) {
+            case TimeoutException e -> silent;
+            case HttpTimeoutException e -> silent;
+            case ResponseStatusException e -> "It answered " + e.getStatusCode().value() + ".";
+            case ConnectException e -> "It cannot be reached at " + node.url() + ".";
+            case IOException e -> "The connection to it broke.";
+            case JacksonException e -> "Its answer cannot be read: it may run another version.";
+            case RefusedRequestException e -> "It was not asked: this node waits for too many answers already.";
+            case null, default -> throw failure;
+        };
     }
 
     @Override

@@ -4,7 +4,6 @@ import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.leader.Transaction.Branch;
-import io.assent.coordinator.leader.Transaction.BranchState;
 import io.assent.coordinator.search.Attention.Code;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.time.Instant;
@@ -96,8 +95,7 @@ final class AttentionRules {
                         .toList();
             case ACKNOWLEDGEMENTS ->
                 situation.transaction().branches().stream()
-                        .filter(branch ->
-                                branch.state() == BranchState.PREPARED || branch.state() == BranchState.PRE_COMMITTED)
+                        .filter(Branch::isInDoubt)
                         // While some have to pre-commit, those that did are not waited for.
                         .sorted(Comparator.comparing(Branch::state))
                         .toList();

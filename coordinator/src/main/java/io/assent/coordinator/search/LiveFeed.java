@@ -6,11 +6,11 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.rest.Views;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemType;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,14 +53,9 @@ final class LiveFeed implements LiveEvents {
     }
 
     private LiveEventView view(Transaction transaction, Timeline.Event event) {
-        return new LiveEventView(
-                transaction.id().toString(),
-                transaction.description().name(),
-                Objects.requireNonNull(Views.instant(event.at()), "An event has a time"),
-                node,
-                event.type().name(),
-                event.branch(),
-                event.detail());
+        EventView it = Views.of(event, node);
+        String name = transaction.description().name();
+        return new LiveEventView(transaction.id().toString(), name, it.at(), node, it.type(), it.branch(), it.detail());
     }
 
     /**

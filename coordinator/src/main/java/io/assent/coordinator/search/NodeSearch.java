@@ -6,7 +6,6 @@ import io.assent.coordinator.leader.Listed;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.rest.Views;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
@@ -55,16 +54,12 @@ final class NodeSearch {
     Share find(SearchTerms terms, Set<String> away) {
         return limiter.run(() -> new Share(
                 groups.all().stream()
-                        .filter(NodeSearch::isLed)
+                        .filter(Group::isLedHere)
                         .map(Group::number)
                         .toList(),
-                find(terms, away, NodeSearch::isLed),
+                find(terms, away, Group::isLedHere),
                 find(terms, away, this::isWithoutLeader),
                 terms.wantEnded() ? past(terms) : Share.Past.NONE));
-    }
-
-    private static boolean isLed(Group group) {
-        return group.isLedHere();
     }
 
     private boolean isWithoutLeader(Group group) {
@@ -82,9 +77,7 @@ final class NodeSearch {
             if (wanted.test(group)) {
                 AttentionRules rules = rulesOf.apply(group);
                 Stream<Listed> all = terms.wantEnded() ? Stream.concat(group.open(), group.ended()) : group.open();
-                all.filter(listed -> terms.mayMatch(listed, now))
-                        .forEach(listed -> newest.offer(
-                                new Position(listed.bornAt(), listed.id()), () -> look(listed, terms, rules, now)));
+                all.forEach(listed -> offer(newest, listed, terms, rules::of, now));
             }
         }
         return new Share.Part(newest.newestFirst(), newest.hasMore());
@@ -94,36 +87,37 @@ final class NodeSearch {
     private Share.Past past(SearchTerms terms) {
         Newest<FoundTransactionView> newest = new Newest<>(terms.limit(), terms.after());
         long now = clock.millis();
-        boolean all = history.look(terms.from(), terms.latest(now), newest::wants, listed -> {
-            if (terms.mayMatch(listed, now)) {
-                newest.offer(new Position(listed.bornAt(), listed.id()), () -> {
-                    Transaction transaction = listed.situation().get().transaction();
-                    return terms.match(transaction)
-                            ? FoundTransactionView.of(Views.of(transaction), age(now - listed.bornAt(), listed), null)
-                            : null;
-                });
-            }
-        });
+        boolean all = history.look(
+                terms.from(),
+                terms.latest(now),
+                newest::wants,
+                listed -> offer(newest, listed, terms, ended -> null, now));
         return new Share.Past(newest.newestFirst(), newest.hasMore(), !all);
     }
 
-    private static @Nullable FoundTransactionView look(
-            Listed listed, SearchTerms terms, AttentionRules rules, long now) {
-        Situation situation = listed.situation().get();
-        if (!terms.match(situation.transaction())) {
-            return null;
+    private static void offer(
+            Newest<FoundTransactionView> newest,
+            Listed listed,
+            SearchTerms terms,
+            Function<Situation, @Nullable Attention> rules,
+            long now) {
+        if (!terms.mayMatch(listed, now)) {
+            return;
         }
-        Attention attention = rules.of(situation);
-        return terms.match(attention)
-                ? FoundTransactionView.of(
-                        Views.of(situation.transaction()), age(now - listed.bornAt(), listed), view(attention))
-                : null;
-    }
-
-    private static @Nullable String age(long millis, Listed listed) {
-        return listed.bornAt() == 0
-                ? null
-                : Duration.ofMillis(Math.max(0, millis)).toString();
+        newest.offer(new Position(listed.bornAt(), listed.id()), () -> {
+            Situation situation = listed.situation().get();
+            if (!terms.match(situation.transaction())) {
+                return null;
+            }
+            Attention attention = rules.apply(situation);
+            Duration age = Duration.ofMillis(Math.max(0, now - listed.bornAt()));
+            return terms.match(attention)
+                    ? FoundTransactionView.of(
+                            Views.of(situation.transaction()),
+                            listed.bornAt() == 0 ? null : age.toString(),
+                            view(attention))
+                    : null;
+        });
     }
 
     private static @Nullable AttentionView view(@Nullable Attention attention) {

@@ -1,11 +1,18 @@
 package io.assent.coordinator.search;
 
 import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.Situation;
+import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.HostedGroups;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.EnumMap;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.stereotype.Component;
 
 /**
@@ -14,13 +21,21 @@ import org.springframework.stereotype.Component;
  */
 @Component
 final class OwedMetrics implements MeterBinder {
+    /** A group is counted so often at most, however many gauges are read. */
+    private static final long FRESH_MILLIS = 1_000;
 
     private final HostedGroups groups;
-    private final Census census;
+    private final AttentionContext context;
+    private final SteadyClock clock;
+    private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
 
-    OwedMetrics(HostedGroups groups, Census census) {
+    /** What was counted at an instant; the age of the oldest transaction in doubt is 0 when there is none. */
+    private record Count(long at, long inDoubtMillis, Map<Attention.Code, Integer> troubles) {}
+
+    OwedMetrics(HostedGroups groups, AttentionContext context, SteadyClock clock) {
         this.groups = groups;
-        this.census = census;
+        this.context = context;
+        this.clock = clock;
     }
 
     @Override
@@ -31,14 +46,17 @@ final class OwedMetrics implements MeterBinder {
                     .description("Branches that did not acknowledge the commit of their transaction yet")
                     .tag("group", number)
                     .register(meters);
-            Gauge.builder("assent.indoubt.age", group, led -> census.of(led).inDoubtMillis() / 1000.0)
+            Gauge.builder("assent.indoubt.age", group, led -> count(led).inDoubtMillis() / 1000.0)
                     .description("Age of the oldest transaction of which a branch is prepared, or asked to be, and has"
                             + " not confirmed the outcome")
                     .baseUnit("seconds")
                     .tag("group", number)
                     .register(meters);
             for (Attention.Code code : Attention.Code.values()) {
-                Gauge.builder("assent.attention", group, led -> census.of(led).inTrouble(code))
+                Gauge.builder(
+                                "assent.attention",
+                                group,
+                                led -> count(led).troubles().getOrDefault(code, 0))
                         .description("Transactions that need somebody; GET /v1/transactions?attention=ANY shows them")
                         .tag("group", number)
                         .tag("code", code.name().toLowerCase(Locale.ROOT))
@@ -53,5 +71,44 @@ final class OwedMetrics implements MeterBinder {
                         .mapToInt(transaction -> transaction.owing().size())
                         .sum()
                 : 0;
+    }
+
+    /** What this node counts in a group; nothing where it does not lead. */
+    private Count count(Group group) {
+        long now = clock.millis();
+        if (!group.isLedHere()) {
+            return new Count(now, 0, Map.of());
+        }
+        return counts.compute(
+                group.number(),
+                (number, last) -> last != null && now - last.at() < FRESH_MILLIS ? last : count(group, now));
+    }
+
+    private Count count(Group group, long now) {
+        AttentionRules rules = context.rules(now, Set.of()).apply(group);
+        Map<Attention.Code, Integer> troubles = new EnumMap<>(Attention.Code.class);
+        long oldest = group.open()
+                .mapToLong(listed -> {
+                    Situation situation = listed.situation().get();
+                    Attention attention = rules.of(situation);
+                    if (attention != null) {
+                        troubles.merge(attention.code(), 1, Integer::sum);
+                    }
+                    long since = listed.bornAt() == 0 ? situation.since() : listed.bornAt();
+                    return isInDoubt(situation.transaction()) && since != 0 ? since : now;
+                })
+                .min()
+                .orElse(now);
+        return new Count(now, Math.max(0, now - oldest), troubles);
+    }
+
+    /** Whether a branch is prepared, or may be because it was asked to, and has not confirmed the outcome. */
+    private static boolean isInDoubt(Transaction transaction) {
+        return switch (transaction.state()) {
+            case PREPARING, PRE_COMMITTING -> true;
+            case ACTIVE, COMMITTING, ABORTING ->
+                transaction.branches().stream().anyMatch(Transaction.Branch::isInDoubt);
+            case COMMITTED, ABORTED -> false;
+        };
     }
 }

@@ -2,7 +2,6 @@ package io.assent.coordinator.search;
 
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
-import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.ParticipantsView;
 import io.assent.protocol.api.ParticipantsView.Endpoint;
 import io.assent.protocol.api.ParticipantsView.Owed;
@@ -38,17 +37,9 @@ final class ParticipantsController {
     @GetMapping("/v1/participants")
     ParticipantsView participants(HttpServletRequest request) {
         List<Endpoint> seen = new ArrayList<>(here.show());
-        List<MissingNodeView> missing = new ArrayList<>();
-        for (OtherNodes.Told<ParticipantsView> told :
-                others.ask(IncomingRequest.of(request), ParticipantsView.class, PATIENCE)) {
-            ParticipantsView view = told.answer();
-            if (view == null) {
-                missing.add(new MissingNodeView(told.node(), told.trouble()));
-            } else {
-                seen.addAll(view.participants());
-            }
-        }
-        return new ParticipantsView(merge(seen), missing);
+        var told = others.ask(IncomingRequest.of(request), ParticipantsView.class, PATIENCE);
+        told.answers().values().forEach(view -> seen.addAll(view.participants()));
+        return new ParticipantsView(merge(seen), told.missing());
     }
 
     /** One line for each URL. */

@@ -1,28 +1,41 @@
 package io.assent.coordinator.search;
 
+import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.routing.OtherNodes;
+import io.assent.protocol.api.FoundTransactionView;
+import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.TransactionsView;
 import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/transactions}. */
+/** {@code GET /v1/transactions}: searches at all nodes at once, and makes one answer of what they find. */
 @RestController
 final class SearchController {
 
     private static final MediaType CSV = new MediaType("text", "csv", StandardCharsets.UTF_8);
 
-    private final ClusterSearch cluster;
+    private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+    private final ClusterLayout layout;
+    private final OtherNodes others;
     private final NodeSearch here;
 
-    SearchController(ClusterSearch cluster, NodeSearch here) {
-        this.cluster = cluster;
+    SearchController(ClusterLayout layout, OtherNodes others, NodeSearch here) {
+        this.layout = layout;
+        this.others = others;
         this.here = here;
     }
 
@@ -33,7 +46,7 @@ final class SearchController {
         if (incoming.forwarded()) {
             return ResponseEntity.ok(here.find(terms, Set.of()));
         }
-        TransactionsView found = cluster.find(terms, incoming.inAnyForm());
+        TransactionsView found = inCluster(terms, incoming.inAnyForm());
         return wantsTable(request)
                 ? ResponseEntity.ok().contentType(CSV).body(CsvForm.of(found))
                 : ResponseEntity.ok(found);
@@ -42,5 +55,60 @@ final class SearchController {
     private static boolean wantsTable(HttpServletRequest request) {
         String accepted = request.getHeader(HttpHeaders.ACCEPT);
         return accepted != null && accepted.toLowerCase(Locale.ROOT).contains("text/csv");
+    }
+
+    /** What the cluster finds; who did not answer is named. */
+    private TransactionsView inCluster(SearchTerms terms, IncomingRequest request) {
+        var told = others.ask(request, Share.class, PATIENCE);
+        List<MissingNodeView> missing = new ArrayList<>(told.missing());
+        Set<String> away = missing.stream().map(MissingNodeView::node).collect(Collectors.toSet());
+        List<Share> shares = told.after(here.find(terms, away));
+        told.answers().forEach((node, share) -> noteCutOff(node, share, missing));
+        noteCutOff(layout.self().id(), shares.getFirst(), missing);
+        Set<Integer> led =
+                shares.stream().flatMap(share -> share.leads().stream()).collect(Collectors.toCollection(TreeSet::new));
+        for (ClusterLayout.Group group : layout.groups()) {
+            if (!led.contains(group.id())) {
+                missing.add(new MissingNodeView(
+                        layout.self().id(),
+                        "It finds no leader of group " + group.id()
+                                + ", of which only what stands in the log can be shown."));
+            }
+        }
+        return merge(terms, shares, led, missing);
+    }
+
+    private static void noteCutOff(String node, Share share, List<MissingNodeView> missing) {
+        if (share.kept().cutOff()) {
+            missing.add(new MissingNodeView(
+                    node, "Its history could not be looked through as a whole: narrow the search by from and to."));
+        }
+    }
+
+    private static TransactionsView merge(
+            SearchTerms terms, List<Share> shares, Set<Integer> led, List<MissingNodeView> missing) {
+        Newest<FoundTransactionView> newest = new Newest<>(terms.limit(), terms.after());
+        boolean more = false;
+        for (Share share : shares) {
+            share.found().transactions().forEach(found -> newest.offer(Position.of(found), () -> found));
+            List<FoundTransactionView> copied = share.copied().transactions().stream()
+                    .filter(found -> !led.contains(found.group()))
+                    .toList();
+            copied.forEach(found -> newest.offer(Position.of(found), () -> found));
+            more |= share.found().more() || share.copied().more() && !copied.isEmpty();
+        }
+        // What a leader remembers is newer than what is in a history, and may have another time of birth there.
+        Set<String> known =
+                newest.newestFirst().stream().map(FoundTransactionView::id).collect(Collectors.toSet());
+        for (Share share : shares) {
+            share.kept().transactions().stream()
+                    .filter(found -> !known.contains(found.id()))
+                    .forEach(found -> newest.offer(Position.of(found), () -> found));
+            more |= share.kept().more();
+        }
+        List<FoundTransactionView> transactions = newest.newestFirst();
+        boolean goesOn = !transactions.isEmpty() && (more || newest.hasMore());
+        return new TransactionsView(
+                transactions, goesOn ? Position.of(transactions.getLast()).toString() : null, missing);
     }
 }

@@ -24,24 +24,19 @@ final class SearchLimiter {
      * @throws RefusedRequestException when there is none within a second
      */
     <T> T run(Supplier<T> through) {
-        if (!hasPlace()) {
-            throw RefusedRequestException.of(
-                    ProblemType.OVERLOADED,
-                    "This node does " + AT_ONCE + " searches already. Repeat the same request after Retry-After.");
-        }
         try {
-            return through.get();
-        } finally {
-            places.release();
-        }
-    }
-
-    private boolean hasPlace() {
-        try {
-            return places.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+            if (places.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+                try {
+                    return through.get();
+                } finally {
+                    places.release();
+                }
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return false;
         }
+        throw RefusedRequestException.of(
+                ProblemType.OVERLOADED,
+                "This node does " + AT_ONCE + " searches already. Repeat the same request after Retry-After.");
     }
 }

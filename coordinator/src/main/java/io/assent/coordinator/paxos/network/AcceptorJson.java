@@ -32,7 +32,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -51,9 +50,7 @@ final class AcceptorJson {
     static final String REPORTS = "/v1/acceptor/reports";
 
     /** Reads answers, to which the next version may add something. */
-    static final JsonMapper LENIENT = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .build();
+    static final JsonMapper LENIENT = JsonMapper.shared();
 
     private static final int LONGEST_PAGE = 1_024;
 
