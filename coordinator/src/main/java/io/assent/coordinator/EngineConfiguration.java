@@ -24,7 +24,9 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.NodeProperties;
+import io.assent.protocol.state.SlotRange;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -108,8 +110,10 @@ class EngineConfiguration {
         for (Log log : logs.hosted()) {
             int number = log.state().group();
             boolean alone = layout.groups().get(number).replicas().size() == 1;
-            RuntimeSettings settings =
-                    properties.settings(List.of(layout.slotsOf(number)), alone, clock, observer, archive, live);
+            Duration heartbeat = alone ? Duration.ZERO : properties.heartbeat(); // It keeps followers fresh.
+            List<SlotRange> slots = List.of(layout.slotsOf(number));
+            RuntimeSettings settings = new RuntimeSettings(
+                    properties.limits(), properties.intent(), slots, heartbeat, clock, observer, archive, live);
             Acceptors ofGroup = acceptors.of(number);
             groups.add(new GroupRuntime(number, log, delivery, leader -> new PaxosCommit(leader, ofGroup), settings));
         }
@@ -125,10 +129,5 @@ class EngineConfiguration {
     @Bean
     EngineLifecycle engineLifecycle(RaftNode node, HostedGroups groups, OwnAcceptors acceptors, Joining joining) {
         return new EngineLifecycle(node, groups, acceptors, joining, layout.isAlone());
-    }
-
-    @Bean
-    LeadershipHandover leadershipHandover(RaftNode node) {
-        return new LeadershipHandover(node);
     }
 }

@@ -5,10 +5,13 @@ import io.assent.coordinator.membership.Joining;
 import io.assent.coordinator.paxos.network.OwnAcceptors;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.routing.HostedGroups;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
 
 /**
  * Starts the engine before the web server and stops it after, so that no request meets a node without one: first the
@@ -48,11 +51,7 @@ final class EngineLifecycle implements SmartLifecycle {
             }
             acceptors.refuseWhatIsLost();
         }
-        groups.all().forEach(group -> {
-            if (group instanceof GroupRuntime runtime) {
-                runtime.start(node::fail);
-            }
-        });
+        runtimes().forEach(runtime -> runtime.start(node::fail));
         node.start();
         try {
             joining.enter(node.outside());
@@ -68,13 +67,22 @@ final class EngineLifecycle implements SmartLifecycle {
         }
     }
 
+    private Stream<GroupRuntime> runtimes() {
+        return groups.all().stream().map(GroupRuntime.class::cast);
+    }
+
+    /**
+     * The first thing at a stop: other nodes take the groups over that this one leads, so that requests in flight are
+     * finished there while the web server waits for them.
+     */
+    @EventListener(ContextClosedEvent.class)
+    void handOver() {
+        node.handOver();
+    }
+
     @Override
     public void stop() {
-        groups.all().forEach(group -> {
-            if (group instanceof GroupRuntime runtime) {
-                runtime.close();
-            }
-        });
+        runtimes().forEach(GroupRuntime::close);
         acceptors.close();
         node.close();
         running = false;

@@ -37,11 +37,7 @@ record Finished(Transaction transaction, Timeline timeline) {
 
     /** As a search looks at it. */
     Listed listed() {
-        return new Listed(
-                transaction.id(),
-                bornAt(),
-                () -> new Situation(
-                        transaction, Situation.Waits.NOBODY, transaction.decidedAt(), List.of(), List.of()));
+        return new Listed(transaction.id(), bornAt(), () -> Situation.ended(transaction, List.of()));
     }
 
     long bornAt() {

@@ -2,11 +2,15 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Who waits for what of which transaction at one leader. Used by the loop only. */
 final class AnswerWaiters {
@@ -14,6 +18,11 @@ final class AnswerWaiters {
     private static final int MAX_WAITERS = 64;
 
     private final Map<TransactionId, List<Waiter>> waiters = new HashMap<>();
+
+    /** No more than there are records under way. */
+    private final IdentityHashMap<LogRecord, Enlistment> enlistments = new IdentityHashMap<>();
+
+    private record Enlistment(boolean isNew, CompletableFuture<LeaderAnswer> answer) {}
 
     private record Waiter(Group.Await await, CompletableFuture<LeaderAnswer> answer) {}
 
@@ -25,6 +34,21 @@ final class AnswerWaiters {
             answer.complete(LeaderAnswer.Plain.OVERLOADED);
         } else {
             list.add(new Waiter(await, answer));
+        }
+    }
+
+    /** Lets an enlistment wait for its record: a participant that enlists itself relies on later leaders knowing of it. */
+    void await(LogRecord record, boolean isNew, CompletableFuture<LeaderAnswer> answer) {
+        enlistments.put(record, new Enlistment(isNew, answer));
+    }
+
+    /** Answers who waits for this record; who must ask again is told that the leader has changed. */
+    void applied(LogRecord record, ApplyResult result, TransactionTable.@Nullable Entry entry) {
+        if (enlistments.remove(record) instanceof Enlistment(var isNew, var answer)) {
+            answer.complete(
+                    entry != null && result == ApplyResult.Known.APPLIED
+                            ? new LeaderAnswer.Shown(entry.show(), isNew)
+                            : LeaderAnswer.Plain.LEADER_CHANGED);
         }
     }
 
@@ -64,16 +88,8 @@ final class AnswerWaiters {
         return switch (entry.role().phase()) {
             case COMMITTED, RECORDING, ABORTING, ABORTED, EXPIRED -> true;
             case COMMITTING -> await == Group.Await.DECISION;
-            case ADOPTING,
-                    ACTIVE,
-                    PREPARING,
-                    PRE_COMMITTING,
-                    DECIDING,
-                    DELEGATING,
-                    DELEGATED,
-                    ABORT_DISPATCHED,
-                    DROPPED,
-                    DEPOSED -> false;
+            case ADOPTING, ACTIVE, PREPARING, PRE_COMMITTING, DECIDING, DELEGATING, DELEGATED -> false;
+            case ABORT_DISPATCHED, DROPPED, DEPOSED -> false;
         };
     }
 
@@ -82,5 +98,7 @@ final class AnswerWaiters {
         waiters.values()
                 .forEach(list -> list.forEach(waiter -> waiter.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED)));
         waiters.clear();
+        enlistments.values().forEach(enlistment -> enlistment.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        enlistments.clear();
     }
 }

@@ -6,9 +6,6 @@ import java.util.function.Supplier;
 @FunctionalInterface
 public interface Archive {
 
-    /** Keeps nothing. */
-    Archive NONE = (transaction, timeline) -> {};
-
     /**
      * Takes a transaction that has left the leader's table; once more when an operator resolves a branch of it later.
      *

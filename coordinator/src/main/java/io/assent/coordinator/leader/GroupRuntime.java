@@ -4,7 +4,6 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OutcomeReader;
@@ -175,8 +174,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public CompletableFuture<LeaderAnswer> begin(Begin begin) {
-        CompletableFuture<LeaderAnswer> answer = new CompletableFuture<>();
-        return offer(new Request.Begin(begin, answer));
+        return offer(new Request.Begin(begin, new CompletableFuture<>()));
     }
 
     @Override
@@ -197,9 +195,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
-        var told = new CoordinatorEvent.Resolved(resolution.participant(), resolution.outcome(), resolution.operator());
-        return offer(
-                new Request.Resolve(id, told, resolution.reason(), resolution.caller(), new CompletableFuture<>()));
+        return offer(new Request.Resolve(id, resolution, new CompletableFuture<>()));
     }
 
     @Override
@@ -228,29 +224,27 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public @Nullable Transaction show(TransactionId id) {
-        Leader present = leader;
-        return Reading.show(log.state(), present == null ? null : present.table(), id);
+        return reader().show(id);
     }
 
     @Override
     public Timeline timeline(TransactionId id) {
-        Leader present = leader;
-        return present == null ? Timeline.NONE : Reading.timeline(present.table(), id);
+        return reader().timeline(id);
     }
 
     @Override
     public Stream<Listed> open() {
-        return listing().open();
+        return reader().open();
     }
 
     @Override
     public Stream<Listed> ended() {
-        return listing().ended();
+        return reader().ended();
     }
 
-    private Listing listing() {
+    private GroupReader reader() {
         Leader present = leader;
-        return new Listing(
+        return new GroupReader(
                 log.state(),
                 present == null ? null : present.table(),
                 context.settings().clock());
@@ -258,8 +252,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public OutcomeReader.Answer outcome(TransactionId id) {
-        Leader present = leader;
-        return Reading.outcome(log.state(), present == null ? null : present.table(), id);
+        return reader().outcome(id);
     }
 
     @Override

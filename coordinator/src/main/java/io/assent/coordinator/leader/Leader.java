@@ -38,7 +38,7 @@ final class Leader {
     private final AppendPipeline pipeline;
     private final Outbox outbox;
     private final TransactionDriver driver;
-    private final Enlistments enlistments = new Enlistments();
+    private final AnswerWaiters answers = new AnswerWaiters();
     private final Resolutions resolutions;
     private final Retention retention;
     private final ReplicaRegistration registration;
@@ -72,9 +72,10 @@ final class Leader {
         retention = new Retention(context.settings().limits(), context.now());
         registration = new ReplicaRegistration(context.now());
         found = state().open().iterator();
-        stateAnswers = new StateAnswers(state(), table);
+        stateAnswers = new StateAnswers(
+                new GroupReader(state(), table, context.settings().clock()));
         resolutions = new Resolutions(stateAnswers);
-        driver = new TransactionDriver(context, table, pipeline, outbox, enlistments, resolutions);
+        driver = new TransactionDriver(context, table, pipeline, outbox, answers, resolutions);
         protocols = driver.protocols();
         if (state().founded() == null) {
             found();
@@ -185,7 +186,7 @@ final class Leader {
             return;
         }
         TransactionTable.Entry entry = table.concernedBy(ofTransaction);
-        enlistments.applied(record, fact, entry);
+        answers.applied(record, fact, entry);
         if (entry != null) {
             resolutions.note(record, fact, entry.timeline(), context.now());
             applied(entry, ofTransaction, fact);
@@ -300,8 +301,7 @@ final class Leader {
         GroupState.KeyedBegin before = key == null ? null : state().begunUnder(key);
         if (before != null) {
             boolean same = before.digest().equals(begin.digest());
-            // Nobody but who holds the key may know of it: the answer waits until acceptors have said what became of
-            // it.
+            // Only who holds the key may know of it: the answer waits until acceptors have said what became of it.
             boolean lost = driver.recover(before.transaction()) != null;
             request.answer()
                     .complete(

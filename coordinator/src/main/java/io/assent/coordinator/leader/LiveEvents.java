@@ -5,17 +5,6 @@ import java.util.List;
 /** Who hears what happens to transactions as it happens. Called by the loop: returns at once, and never fails. */
 public interface LiveEvents {
 
-    /** Nobody listens. */
-    LiveEvents NONE = new LiveEvents() {
-        @Override
-        public boolean isHeard() {
-            return false;
-        }
-
-        @Override
-        public void add(Transaction transaction, List<Timeline.Event> events) {}
-    };
-
     /** Whether anybody listens; while nobody does, {@link #add} is not called. */
     boolean isHeard();
 

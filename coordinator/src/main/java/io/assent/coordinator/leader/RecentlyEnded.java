@@ -2,10 +2,10 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.TransactionId;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,7 @@ final class RecentlyEnded {
 
     private final int limit;
     private final Map<TransactionId, TransactionTable.Entry> byId = new ConcurrentHashMap<>();
-    private final Deque<TransactionTable.Entry> oldestFirst = new ConcurrentLinkedDeque<>();
+    private final Deque<TransactionTable.Entry> newestFirst = new ConcurrentLinkedDeque<>();
     private int size;
 
     RecentlyEnded(int limit) {
@@ -26,10 +26,10 @@ final class RecentlyEnded {
     /** Adds one, and drops the oldest when there is one too many. */
     void add(TransactionTable.Entry entry) {
         byId.put(entry.role().id(), entry);
-        oldestFirst.addLast(entry);
+        newestFirst.addFirst(entry);
         size++;
         if (size > limit) {
-            TransactionTable.Entry eldest = oldestFirst.removeFirst();
+            TransactionTable.Entry eldest = newestFirst.removeLast();
             byId.remove(eldest.role().id(), eldest);
             size--;
         }
@@ -40,7 +40,7 @@ final class RecentlyEnded {
     }
 
     /** Those that are there now, the last one first; who ends meanwhile may be missing. */
-    Iterator<TransactionTable.Entry> newestFirst() {
-        return oldestFirst.descendingIterator();
+    Stream<TransactionTable.Entry> newestFirst() {
+        return newestFirst.stream();
     }
 }

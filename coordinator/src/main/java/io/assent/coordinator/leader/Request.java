@@ -28,7 +28,9 @@ sealed interface Request {
         CoordinatorEvent event();
 
         /** Until when its answer waits once the role accepted it; null: it is answered at once. */
-        Group.@Nullable Await await();
+        default Group.@Nullable Await await() {
+            return null;
+        }
     }
 
     record Begin(Group.Begin begin, CompletableFuture<LeaderAnswer> answer) implements Request {}
@@ -43,11 +45,6 @@ sealed interface Request {
         @Override
         public CoordinatorEvent event() {
             return new CoordinatorEvent.Enlisted(member);
-        }
-
-        @Override
-        public Group.@Nullable Await await() {
-            return null;
         }
     }
 
@@ -68,23 +65,11 @@ sealed interface Request {
         }
     }
 
-    /**
-     * An operator ends what is stuck.
-     *
-     * @param event what he tells
-     * @param reason why, in his words, for the audit log
-     * @param caller who asked for it, for the same
-     */
-    record Resolve(
-            TransactionId id,
-            CoordinatorEvent.Resolved event,
-            String reason,
-            String caller,
-            CompletableFuture<LeaderAnswer> answer)
+    record Resolve(TransactionId id, Group.Resolution told, CompletableFuture<LeaderAnswer> answer)
             implements OfTransaction {
         @Override
-        public Group.@Nullable Await await() {
-            return null;
+        public CoordinatorEvent.Resolved event() {
+            return new CoordinatorEvent.Resolved(told.participant(), told.outcome(), told.operator());
         }
     }
 

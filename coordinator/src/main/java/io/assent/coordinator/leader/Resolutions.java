@@ -1,6 +1,5 @@
 package io.assent.coordinator.leader;
 
-import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.LogRecord;
 import java.util.IdentityHashMap;
@@ -31,11 +30,11 @@ final class Resolutions {
                     "An operator resolves a branch: transaction={} branch={} outcome={} by=\"{}\" reason=\"{}\""
                             + " caller=\"{}\"",
                     request.id(),
-                    request.event().participant(),
-                    request.event().outcome(),
-                    inOneLine(request.event().operator()),
-                    inOneLine(request.reason()),
-                    request.caller());
+                    request.told().participant(),
+                    request.told().outcome(),
+                    inOneLine(request.told().operator()),
+                    inOneLine(request.told().reason()),
+                    request.told().caller());
         }
     }
 
@@ -50,12 +49,12 @@ final class Resolutions {
         if (request != null
                 && result instanceof ApplyResult.Known
                 && !(record instanceof LogRecord.HeuristicReported)) {
-            CoordinatorEvent.Resolved told = request.event();
+            Group.Resolution told = request.told();
             timeline.add(
                     now,
                     Timeline.Type.RESOLVED,
                     told.participant(),
-                    told.outcome() + " by " + told.operator() + ": " + request.reason());
+                    told.outcome() + " by " + told.operator() + ": " + told.reason());
         }
     }
 

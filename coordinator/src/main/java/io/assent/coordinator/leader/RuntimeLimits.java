@@ -21,9 +21,4 @@ public record RuntimeLimits(
         int commitRequests,
         int recentAborted,
         int recentCommitted,
-        Duration retention) {
-
-    /** The bounds that fit a coordinator with 1 GiB of heap. */
-    public static final RuntimeLimits DEFAULT =
-            new RuntimeLimits(20_000, 4_096, 16_384, 2_048, 100_000, 10_000, Duration.ofHours(24));
-}
+        Duration retention) {}

@@ -1,9 +1,7 @@
 package io.assent.coordinator.leader;
 
 import io.assent.protocol.coordinator.IntentLog;
-import io.assent.protocol.state.SlotRange;
 import java.time.Duration;
-import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -44,22 +42,10 @@ public record RuntimeProperties(
                 "assent.log.recent-aborted and recent-committed must not be negative");
     }
 
-    /**
-     * The settings of one group's runtime.
-     *
-     * @param alone whether the group has one replica, and so no followers to keep fresh
-     */
-    public RuntimeSettings settings(
-            List<SlotRange> slots,
-            boolean alone,
-            SteadyClock clock,
-            Observer observer,
-            Archive archive,
-            LiveEvents live) {
-        RuntimeLimits limits = new RuntimeLimits(
+    /** The bounds of each group. */
+    public RuntimeLimits limits() {
+        return new RuntimeLimits(
                 openTransactions, pendingRecords, requests, COMMIT_REQUESTS, recentAborted, recentCommitted, retention);
-        return new RuntimeSettings(
-                limits, intent, slots, alone ? Duration.ZERO : heartbeat, clock, observer, archive, live);
     }
 
     private static void require(boolean holds, String sentence) {

@@ -76,8 +76,7 @@ public record Situation(
     }
 
     /** One that has left the leader's table; what the log still has of it are heuristic outcomes. */
-    static Situation ended(TransactionTable.Entry entry, List<HeuristicOutcome> heuristics) {
-        Transaction shown = entry.show();
+    public static Situation ended(Transaction shown, List<HeuristicOutcome> heuristics) {
         return new Situation(shown, Waits.NOBODY, shown.decidedAt(), List.of(), unresolved(heuristics));
     }
 
@@ -88,17 +87,14 @@ public record Situation(
      */
     public static Situation of(OpenTransaction open, boolean led) {
         Transaction shown = Transaction.of(open);
-        boolean unfinished = switch (open.phase()) {
-            case ENROLLED, ONE_PHASE -> true;
-            case COMMITTED -> !open.owing().isEmpty();
-            case ABORTED -> false;
-        };
+
         Waits waits = switch (open.phase()) {
             case ENROLLED -> open.members() == null ? Waits.NOBODY : Waits.VOTES;
             case ONE_PHASE -> Waits.OUTCOME;
-            case COMMITTED -> unfinished ? Waits.ACKNOWLEDGEMENTS : Waits.NOBODY;
+            case COMMITTED -> open.owing().isEmpty() ? Waits.NOBODY : Waits.ACKNOWLEDGEMENTS;
             case ABORTED -> Waits.NOBODY;
         };
+        boolean unfinished = shown.outcome() == null || waits != Waits.NOBODY;
         return new Situation(
                 shown,
                 unfinished && !led ? Waits.LEADER : waits,

@@ -5,7 +5,6 @@ import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.state.ApplyResult;
-import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.TransactionStatus;
 import org.jspecify.annotations.Nullable;
@@ -13,12 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** Answers that a leader takes from the applied state and from what it remembers. */
 final class StateAnswers {
 
-    private final GroupState state;
-    private final TransactionTable table;
+    private final GroupReader reader;
 
-    StateAnswers(GroupState state, TransactionTable table) {
-        this.state = state;
-        this.table = table;
+    StateAnswers(GroupReader reader) {
+        this.reader = reader;
     }
 
     /** What a keyed begin came to when its record was applied. */
@@ -42,25 +39,25 @@ final class StateAnswers {
 
     /** The transaction as it stands; where it cannot be shown, another leader must be asked, unless nobody knows it. */
     LeaderAnswer shown(TransactionId id) {
-        Transaction transaction = Reading.show(state, table, id);
+        Transaction transaction = reader.show(id);
         if (transaction != null) {
             return new LeaderAnswer.Shown(transaction, false);
         }
         // A key of a backup whose transaction was undecided then: begun again, it could have its effect twice (D4).
-        return !state.isOfThisIncarnation(id) && state.read(id) instanceof TransactionStatus.Expired
+        return !reader.state().isOfThisIncarnation(id) && reader.state().read(id) instanceof TransactionStatus.Expired
                 ? LeaderAnswer.Plain.EXPIRED
                 : LeaderAnswer.Plain.LEADER_CHANGED;
     }
 
     /** Answers a request about a transaction that is neither in the table nor open in the log. */
     LeaderAnswer to(Request.OfTransaction request) {
-        OutcomeReader.Answer outcome = OutcomeReader.read(state, table, request.id());
+        OutcomeReader.Answer outcome = reader.outcome(request.id());
         return switch (outcome.status()) {
             case PENDING -> LeaderAnswer.Plain.LEADER_CHANGED;
             case EXPIRED -> LeaderAnswer.Plain.EXPIRED;
             case NEVER_ISSUED -> LeaderAnswer.Plain.NEVER_ISSUED;
             case COMMITTED, ABORTED -> {
-                Transaction shown = Reading.show(state, table, request.id());
+                Transaction shown = reader.show(request.id());
                 Transaction transaction = shown == null ? Transaction.finished(request.id(), outcome) : shown;
                 RequestRefusal refusal = refusalOf(request, outcome, transaction);
                 yield refusal == null

@@ -11,27 +11,14 @@ import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a step of a role adds to the timeline: whatever its next state knows and the one before did not. So it is the
  * same for all protocols, and none of them has to tell.
  */
-final class TimelineRules {
+record TimelineRules(CompactTimeline timeline, CoordinatorRole before, CoordinatorRole next, long now) {
 
     private static final String ONE_PHASE = "ONE_PHASE";
-
-    private final CompactTimeline timeline;
-    private final CoordinatorRole before;
-    private final CoordinatorRole next;
-    private final long now;
-
-    private TimelineRules(CompactTimeline timeline, CoordinatorRole before, CoordinatorRole next, long now) {
-        this.timeline = timeline;
-        this.before = before;
-        this.next = next;
-        this.now = now;
-    }
 
     /** Notes a step from this state. */
     static void note(CompactTimeline timeline, CoordinatorRole before, Step step, long now) {
@@ -48,7 +35,7 @@ final class TimelineRules {
         boolean asked = before.phase() == Phase.ACTIVE && isAskedToCommit();
         if (!before.members().equals(next.members()) && (asked || next.phase() == Phase.ACTIVE)) {
             for (Member member : next.members()) {
-                if (find(before.members(), member) == null) {
+                if (before.member(member.participant()).isEmpty()) {
                     timeline.add(now, Timeline.Type.ENLISTED, member.participant(), null);
                 }
             }
@@ -87,21 +74,11 @@ final class TimelineRules {
         }
         for (Member member : next.members()) {
             Vote vote = member.vote();
-            Member known = vote == null ? null : find(before.members(), member);
-            if (vote != null && (known == null || known.vote() == null)) {
+            if (vote != null
+                    && before.member(member.participant()).map(Member::vote).isEmpty()) {
                 timeline.add(now, Timeline.Type.VOTED, member.participant(), vote.name());
             }
         }
-    }
-
-    /** Called often, with few members as a rule. */
-    private static @Nullable Member find(List<Member> members, Member wanted) {
-        for (Member member : members) {
-            if (member.participant().equals(wanted.participant())) {
-                return member;
-            }
-        }
-        return null;
     }
 
     private void notePreCommits() {

@@ -24,9 +24,8 @@ final class TransactionDriver {
     private final TransactionTable table;
     private final AppendPipeline pipeline;
     private final Outbox outbox;
-    private final Enlistments enlistments;
+    private final AnswerWaiters answers;
     private final Resolutions resolutions;
-    private final AnswerWaiters answers = new AnswerWaiters();
     private final Protocols protocols;
     private boolean deposed;
 
@@ -35,13 +34,13 @@ final class TransactionDriver {
             TransactionTable table,
             AppendPipeline pipeline,
             Outbox outbox,
-            Enlistments enlistments,
+            AnswerWaiters answers,
             Resolutions resolutions) {
         this.context = context;
         this.table = table;
         this.pipeline = pipeline;
         this.outbox = outbox;
-        this.enlistments = enlistments;
+        this.answers = answers;
         this.resolutions = resolutions;
         protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, table, context, pipeline)));
     }
@@ -58,7 +57,6 @@ final class TransactionDriver {
     /** Tells who waits for a step that this node leads no more. */
     void abandon() {
         answers.abandon();
-        enlistments.abandon();
         resolutions.abandon();
     }
 
@@ -90,7 +88,7 @@ final class TransactionDriver {
             } else if (step.append().isEmpty()) {
                 request.answer().complete(new LeaderAnswer.Shown(entry.show(), isNew));
             } else {
-                enlistments.await(step.append().getFirst(), isNew, request.answer());
+                answers.await(step.append().getFirst(), isNew, request.answer());
                 pipeline.hurry();
             }
         }
@@ -118,7 +116,7 @@ final class TransactionDriver {
 
     private TransactionTable.Entry adopt(Step step, String found) {
         TransactionId id = step.next().id();
-        TransactionTable.Entry entry = table.add(step.next(), Transaction.Description.NONE, context.nanos());
+        TransactionTable.Entry entry = table.addAdopted(step.next(), context.nanos());
         entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, found);
         advance(entry, step);
         context.settings().observer().adopted(entry.show());

@@ -15,13 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -152,11 +149,6 @@ final class TransactionTable implements LeaderTable {
             }
         }
 
-        /** Whether it will be woken. */
-        boolean hasAlarm() {
-            return alarmAt != 0;
-        }
-
         /** Nanoseconds since the last call, or since it entered the table, for the length of phases. */
         long lap(long nanos) {
             long length = nanos - phaseSince;
@@ -203,20 +195,24 @@ final class TransactionTable implements LeaderTable {
         return aborted == null ? recentCommitted.get(id) : aborted;
     }
 
+    @Nullable
+    Entry getOrRecent(TransactionId id) {
+        Entry entry = get(id);
+        return entry == null ? recent(id) : entry;
+    }
+
     /** Who is to hear that this record was applied: one that has ended still hears of its heuristic outcomes. */
     @Nullable
     Entry concernedBy(LogRecord.OfTransaction record) {
-        Entry entry = get(record.transaction());
+
         boolean heuristic =
                 record instanceof LogRecord.HeuristicReported || record instanceof LogRecord.HeuristicResolved;
-        return entry == null && heuristic ? recent(record.transaction()) : entry;
+        return heuristic ? getOrRecent(record.transaction()) : get(record.transaction());
     }
 
     /** Those that left the table lately, of each outcome the last one first. */
     Stream<Entry> recent() {
-        return Stream.of(recentAborted, recentCommitted)
-                .flatMap(ended -> StreamSupport.stream(
-                        Spliterators.spliteratorUnknownSize(ended.newestFirst(), Spliterator.NONNULL), false));
+        return Stream.concat(recentAborted.newestFirst(), recentCommitted.newestFirst());
     }
 
     int size() {
@@ -236,7 +232,7 @@ final class TransactionTable implements LeaderTable {
      * Adds a transaction that this leader issued; only then its number counts as issued.
      *
      * @param begun who is told when its keyed begin stands in the log, or null
-     * @param nanos when its first phase begins
+     * @param nanos when its first phase here begins
      */
     Entry addIssued(
             CoordinatorRole role,
@@ -250,13 +246,9 @@ final class TransactionTable implements LeaderTable {
         return entry;
     }
 
-    /**
-     * Adds a transaction that this leader took over.
-     *
-     * @param nanos when its first phase here begins
-     */
-    Entry add(CoordinatorRole role, Transaction.Description description, long nanos) {
-        Entry entry = new Entry(role, description, nanos);
+    /** Adds one that this leader took over. */
+    Entry addAdopted(CoordinatorRole role, long nanos) {
+        Entry entry = new Entry(role, Transaction.Description.NONE, nanos);
         entries.put(role.id(), entry);
         return entry;
     }
@@ -287,21 +279,15 @@ final class TransactionTable implements LeaderTable {
 
     /** Has a transaction woken when its role wants that; one that stays in its phase keeps its alarm. */
     void setAlarm(Entry entry, Phase before, long now) {
-        switch (entry.role().timer()) {
-            case DEADLINE -> alarm(entry, entry.role().origin().deadline());
-            case ABORT_NOTICE -> {
-                if (before != Phase.ABORTING || !entry.hasAlarm()) {
-                    alarm(entry, now + ABORT_NOTICE_MILLIS);
-                }
-            }
-            case PRE_COMMIT_NOTICE -> {
-                // What was taken over is in the phase from the start.
-                if (before != Phase.PRE_COMMITTING || !entry.hasAlarm()) {
-                    alarm(entry, now + PRE_COMMIT_NOTICE_MILLIS);
-                }
-            }
-            case NONE -> alarm(entry, 0);
-        }
+        // What was taken over is in its phase from the start, and has no alarm yet.
+        boolean keeps = before == entry.role().phase() && entry.alarmAt != 0;
+        long at = switch (entry.role().timer()) {
+            case DEADLINE -> entry.role().origin().deadline();
+            case ABORT_NOTICE -> keeps ? entry.alarmAt : now + ABORT_NOTICE_MILLIS;
+            case PRE_COMMIT_NOTICE -> keeps ? entry.alarmAt : now + PRE_COMMIT_NOTICE_MILLIS;
+            case NONE -> 0;
+        };
+        alarm(entry, at);
     }
 
     /** The next transaction whose time has come, or null. */

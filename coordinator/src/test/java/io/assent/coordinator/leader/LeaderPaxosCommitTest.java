@@ -402,6 +402,6 @@ class LeaderPaxosCommitTest {
     }
 
     private OutcomeReader.Status outcome(TransactionId id) {
-        return Reading.outcome(stage.log.state, stage.leader().table(), id).status();
+        return stage.reader().outcome(id).status();
     }
 }

@@ -45,7 +45,7 @@ class LeaderResolutionTest {
     }
 
     private void assertFinishedAndForgotten(TransactionId id) {
-        assertThat(stage.listing().open()).isEmpty();
+        assertThat(stage.reader().open()).isEmpty();
         for (int i = 0; i < 3; i++) {
             stage.pass(Stage.LIMITS.retention());
             stage.applyAll();

@@ -85,7 +85,7 @@ class LeaderThreePhaseTest {
         var unused = commit(Group.Await.COMPLETION);
         stage.acknowledge(stage.sent().get(0));
 
-        Transaction transaction = Reading.show(stage.log.state(), stage.leader().table(), id);
+        Transaction transaction = stage.reader().show(id);
 
         assertThat(transaction.state()).isEqualTo(Transaction.State.PRE_COMMITTING);
         assertThat(transaction.branches())

@@ -28,7 +28,7 @@ class ListingTest {
     }
 
     private Situation open() {
-        return only(stage.listing().open());
+        return only(stage.reader().open());
     }
 
     @Test
@@ -56,8 +56,8 @@ class ListingTest {
         stage.acknowledge(stage.sent().getFirst());
         stage.pass(Duration.ofMillis(20));
         stage.applyAll();
-        assertThat(stage.listing().open()).isEmpty();
-        assertThat(only(stage.listing().ended()).transaction().state()).isEqualTo(Transaction.State.COMMITTED);
+        assertThat(stage.reader().open()).isEmpty();
+        assertThat(only(stage.reader().ended()).transaction().state()).isEqualTo(Transaction.State.COMMITTED);
     }
 
     @Test
@@ -103,7 +103,7 @@ class ListingTest {
         stage.begin();
         stage.applyAll();
 
-        Listing copy = new Listing(stage.log.state, null, new SteadyClock());
+        GroupReader copy = new GroupReader(stage.log.state, null, new SteadyClock());
 
         assertThat(only(copy.open()).waitsFor()).isEqualTo(Waits.LEADER);
         assertThat(copy.ended()).isEmpty();
@@ -117,7 +117,7 @@ class ListingTest {
             var unused = small.abort(id);
         });
 
-        assertThat(small.listing().ended()).extracting(Listed::id).containsExactly(ids.get(3), ids.get(2));
+        assertThat(small.reader().ended()).extracting(Listed::id).containsExactly(ids.get(3), ids.get(2));
         assertThat(small.leader.table().recent(ids.get(0))).isNull();
         assertThat(small.leader.table().recent(ids.get(3))).isNotNull();
     }

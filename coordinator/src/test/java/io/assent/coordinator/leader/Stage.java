@@ -10,7 +10,6 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
-import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.IntentLog;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.message.Message;
@@ -184,9 +183,7 @@ final class Stage {
     CompletableFuture<LeaderAnswer> resolve(TransactionId id, String participant, Outcome outcome) {
         return ask(new Request.Resolve(
                 id,
-                new CoordinatorEvent.Resolved(participant, outcome, "anna"),
-                "seen\nin \"db\"",
-                "anna",
+                new Group.Resolution(participant, outcome, "anna", "seen\nin \"db\"", "anna"),
                 new CompletableFuture<>()));
     }
 
@@ -254,8 +251,8 @@ final class Stage {
     }
 
     /** All transactions, as somebody sees them who looks through them now. */
-    Listing listing() {
-        return new Listing(log.state, leader.table(), clock);
+    GroupReader reader() {
+        return new GroupReader(log.state, leader.table(), clock);
     }
 
     /** What was offered since the last call, and is on its way now. */

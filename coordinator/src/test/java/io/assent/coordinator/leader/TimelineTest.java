@@ -26,7 +26,7 @@ class TimelineTest {
     private final Stage stage = Stage.founded();
 
     private Timeline timeline(TransactionId id) {
-        return Reading.timeline(stage.leader.table(), id);
+        return stage.reader().timeline(id);
     }
 
     /** What is noted, one word after the other. */
