@@ -16,12 +16,30 @@ public final class LockedDirectory implements AutoCloseable {
         this.lock = lock;
     }
 
+    /** What is in a directory; once open, it keeps the lock. */
+    public interface Content<T> {
+        T open(LockedDirectory lock) throws IOException;
+    }
+
     /**
-     * Takes a directory, which is made when it is missing.
+     * Takes a directory, which is made when it is missing, and lets go of it unless its content opens.
      *
      * @throws StartupRefusedException when another process has it, or it cannot be used
      */
-    public static LockedDirectory take(Path directory) {
+    public static <T> T open(Path directory, Content<T> content) {
+        LockedDirectory lock = take(directory);
+        try {
+            return content.open(lock);
+        } catch (IOException e) {
+            lock.close();
+            throw unusable(directory, e);
+        } catch (RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    private static LockedDirectory take(Path directory) {
         try {
             Files.createDirectories(directory);
             FileChannel channel =

@@ -48,8 +48,7 @@ final class DataDirectory implements AutoCloseable {
      */
     static DataDirectory open(Topology topology, OwnReplica own, @Nullable Path marker) {
         Path root = topology.dataDir();
-        LockedDirectory lock = LockedDirectory.take(root);
-        try {
+        return LockedDirectory.open(root, lock -> {
             DataDirectory directory = new DataDirectory(topology, own, NodeMarker.file(root, marker), lock);
             directory.check();
             if (own.enters()) {
@@ -60,13 +59,7 @@ final class DataDirectory implements AutoCloseable {
                 directory.restore();
             }
             return directory;
-        } catch (IOException e) {
-            lock.close();
-            throw LockedDirectory.unusable(root, e);
-        } catch (RuntimeException e) {
-            lock.close();
-            throw e;
-        }
+        });
     }
 
     /** All at once: the groups are there when the marker names their replicas, or the next start begins anew. */

@@ -6,9 +6,8 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
@@ -18,9 +17,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -30,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.core.NestedExceptionUtils;
 
 /** Starts the engine with its groups. */
 final class EngineStart {
@@ -41,8 +39,6 @@ final class EngineStart {
     private final LogProperties properties;
     private final @Nullable SslBundle sslBundle;
     private final Thread.UncaughtExceptionHandler crashes;
-    private final ClientId client = ClientId.randomId();
-    private final AtomicLong calls = new AtomicLong();
 
     /**
      * A start to come.
@@ -114,28 +110,21 @@ final class EngineStart {
 
     private RaftServer build(DataDirectory directory, List<GroupLog> groups) throws IOException {
         Files.createDirectories(directory.groups());
-        var byId = groups.stream().collect(Collectors.toMap(GroupLog::id, Function.identity()));
+        var byId = groups.stream().collect(Collectors.toMap(GroupLog::id, GroupLog::machine));
         RaftProperties settings = EngineSettings.of(properties, topology.own());
         // The engine opens each directory that it finds when it is made, without its members, and a group that has not
         // written them yet would wait for them for ever. So it finds none, and each group is added with its members.
         EngineSettings.directories(settings, directory.groups().resolve("none"), directory.removed());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(own.id()))
-                .setStateMachineRegistry(id -> machineOf(byId.get(id), id))
+                .setStateMachineRegistry(id -> Objects.requireNonNull(byId.get(id), "No such group here: " + id))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)
                 .setParameters(parameters())
-                .setThreadGroup(new EngineThreads(crashes))
+                .setThreadGroup(threads())
                 .build();
         EngineSettings.directories(settings, directory.groups(), directory.removed());
         return server;
-    }
-
-    private static GroupStateMachine machineOf(@Nullable GroupLog group, RaftGroupId id) {
-        if (group == null) {
-            throw new IllegalStateException("Group " + id + " is not placed on this node");
-        }
-        return group.machine();
     }
 
     private Parameters parameters() {
@@ -167,17 +156,12 @@ final class EngineStart {
 
     /** Opens a group; its directory is made when there is none, and never emptied when there is one. */
     private void add(RaftServer server, GroupLog log) throws IOException {
-        List<RaftPeer> peers = founders(log.group());
-        RaftClientReply reply;
-        try {
-            reply = server.groupManagementAsync(GroupManagementRequest.newAdd(
-                            client, server.getId(), calls.incrementAndGet(), RaftGroup.valueOf(log.id(), peers), false))
-                    .join();
-        } catch (CompletionException e) {
-            throw new IOException("Group " + log.group().number() + " cannot be opened", e);
-        }
-        if (!reply.isSuccess()) {
-            throw new IOException("Group " + log.group().number() + " cannot be opened", reply.getException());
+        RaftGroup group = RaftGroup.valueOf(log.id(), founders(log.group()));
+        var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
+        Optional<Throwable> failure =
+                EngineCall.failureOf(() -> server.groupManagementAsync(request)).join();
+        if (failure.isPresent()) {
+            throw new IOException("Group " + log.group().number() + " cannot be opened", failure.get());
         }
         log.open(server.getDivision(log.id()), crashes);
     }
@@ -202,26 +186,17 @@ final class EngineStart {
     }
 
     private static String rootOf(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
+        Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
         return root.getMessage() == null ? root.toString() : root.getMessage();
     }
 
     /** The engine names its threads' handler by their group. */
-    private static final class EngineThreads extends ThreadGroup {
-
-        private final Thread.UncaughtExceptionHandler crashes;
-
-        EngineThreads(Thread.UncaughtExceptionHandler crashes) {
-            super("assent-log-engine");
-            this.crashes = crashes;
-        }
-
-        @Override
-        public void uncaughtException(Thread thread, Throwable failure) {
-            crashes.uncaughtException(thread, failure);
-        }
+    private ThreadGroup threads() {
+        return new ThreadGroup("assent-log-engine") {
+            @Override
+            public void uncaughtException(Thread thread, Throwable failure) {
+                crashes.uncaughtException(thread, failure);
+            }
+        };
     }
 }

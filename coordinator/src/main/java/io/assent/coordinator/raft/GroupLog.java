@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The log of one group on this node. */
-final class GroupLog implements Log {
+final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
 
     /** The high half of every group's id in the engine, "assent" in ASCII; the low half is the group's number. */
     private static final long ID_PREFIX = 0x6173_7365_6e74_0000L;
@@ -41,6 +41,7 @@ final class GroupLog implements Log {
     private final RaftPeerId self;
     private final RaftGroupId id;
     private final RaftNode node;
+    private final Membership membership;
     private final GroupStateMachine machine;
     private final Submitter submitter;
     private final Timer appends;
@@ -61,14 +62,16 @@ final class GroupLog implements Log {
             LogEntry.Origin origin,
             LogProperties.Append limits,
             RaftNode node,
+            Membership membership,
             MeterRegistry meters) {
         this.group = group;
         this.self = RaftPeerId.valueOf(origin.node());
         this.id = idOf(group.number());
         this.node = node;
-        this.machine = new GroupStateMachine(group.number(), new MachineHooks());
+        this.membership = membership;
+        this.machine = new GroupStateMachine(group.number(), this);
         String number = Integer.toString(group.number());
-        this.submitter = new Submitter(number, origin, limits.pendingBatches(), new DivisionEngine(), this::tell);
+        this.submitter = new Submitter(number, origin, limits.pendingBatches(), this, this::tell);
         this.appends = Timer.builder("assent.log.append")
                 .description("Time from handing a batch over to its application")
                 .tag("group", number)
@@ -209,12 +212,12 @@ final class GroupLog implements Log {
 
     @Override
     public void handOver(Predicate<String> to) {
-        var unused = node.transfer(this, to);
+        var unused = membership.transfer(this, to);
     }
 
     @Override
     public CompletionStage<Members> settle(String holder, @Nullable String replica) {
-        return node.settle(this, holder, replica);
+        return membership.settle(this, holder, replica);
     }
 
     /** Whether this replica is a member of the group, as far as it knows. */
@@ -240,20 +243,6 @@ final class GroupLog implements Log {
                 division.getRaftLog().getNextIndex() - 1, division.getRaftLog().getLastCommittedIndex());
     }
 
-    private void ready(long term) {
-        synchronized (leadership) {
-            leads = term;
-            Listener told = listener;
-            if (told != null) {
-                told.gained(term);
-            }
-        }
-        RaftServer.Division present = division;
-        if (present != null) {
-            verify(present);
-        }
-    }
-
     /** The engine may tell the loss of a leadership before its gain: then nobody would tell it again. */
     private void verify(RaftServer.Division present) {
         DivisionInfo info = present.getInfo();
@@ -276,27 +265,25 @@ final class GroupLog implements Log {
         }
     }
 
-    /** Submits at the group itself: the node's entrance would make the caller wait for a thread of its pool. */
-    private final class DivisionEngine implements Submitter.Engine {
-        @Override
-        public CompletableFuture<RaftClientReply> submit(long number, byte[] entry) throws IOException {
-            if (!(division instanceof RaftClientAsynchronousProtocol present)) {
-                throw new IOException("The group is not open");
-            }
-            return present.submitClientRequestAsync(RaftClientRequest.newBuilder()
-                    .setClientId(client)
-                    .setServerId(self)
-                    .setGroupId(id)
-                    .setCallId(number)
-                    .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
-                    .setType(RaftClientRequest.writeRequestType())
-                    .build());
+    /** At the group itself: the node's entrance would make the caller wait for a thread of its pool. */
+    @Override
+    public CompletableFuture<RaftClientReply> submit(long number, byte[] entry) throws IOException {
+        if (!(division instanceof RaftClientAsynchronousProtocol present)) {
+            throw new IOException("The group is not open");
         }
+        return present.submitClientRequestAsync(RaftClientRequest.newBuilder()
+                .setClientId(client)
+                .setServerId(self)
+                .setGroupId(id)
+                .setCallId(number)
+                .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
+                .setType(RaftClientRequest.writeRequestType())
+                .build());
+    }
 
-        @Override
-        public boolean isOpen() {
-            return accepting && division != null;
-        }
+    @Override
+    public boolean isOpen() {
+        return accepting && division != null;
     }
 
     private void tell(BatchId batch, PendingBatch.Verdict verdict) {
@@ -308,49 +295,59 @@ final class GroupLog implements Log {
         }
     }
 
-    private final class MachineHooks implements GroupStateMachine.Hooks {
-        @Override
-        public @Nullable PendingBatch requested(RaftClientRequest request) {
-            return request.getClientId().equals(client) ? submitter.underWay(request.getCallId()) : null;
-        }
+    // What the state machine tells
 
-        @Override
-        public void applied(LogEntry entry, TermIndex at, List<ApplyResult> facts) {
-            PendingBatch batch = submitter.settle(entry);
-            if (batch != null) {
-                appends.record(System.nanoTime() - batch.since(), TimeUnit.NANOSECONDS);
-                Listener told = listener;
-                if (told != null) {
-                    told.applied(batch.id(), at.getIndex(), at.getTerm(), facts);
-                }
+    @Override
+    public @Nullable PendingBatch requested(RaftClientRequest request) {
+        return request.getClientId().equals(client) ? submitter.underWay(request.getCallId()) : null;
+    }
+
+    @Override
+    public void applied(LogEntry entry, TermIndex at, List<ApplyResult> facts) {
+        PendingBatch batch = submitter.settle(entry);
+        if (batch != null) {
+            appends.record(System.nanoTime() - batch.since(), TimeUnit.NANOSECONDS);
+            Listener told = listener;
+            if (told != null) {
+                told.applied(batch.id(), at.getIndex(), at.getTerm(), facts);
             }
         }
+    }
 
-        @Override
-        public void ready(long term) {
-            GroupLog.this.ready(term);
+    @Override
+    public void ready(long term) {
+        synchronized (leadership) {
+            leads = term;
+            Listener told = listener;
+            if (told != null) {
+                told.gained(term);
+            }
         }
+        RaftServer.Division present = division;
+        if (present != null) {
+            verify(present);
+        }
+    }
 
-        @Override
-        public void notLeading() {
-            lose(leads);
-        }
+    @Override
+    public void notLeading() {
+        lose(leads);
+    }
 
-        @Override
-        public void frozen(TermIndex at, Throwable cause) {
-            node.fail(
-                    "Entry " + at + " of the log of group " + group.number() + " cannot be applied by this version.",
-                    cause);
-        }
+    @Override
+    public void frozen(TermIndex at, Throwable cause) {
+        node.fail(
+                "Entry " + at + " of the log of group " + group.number() + " cannot be applied by this version.",
+                cause);
+    }
 
-        @Override
-        public void logFailed(@Nullable Throwable cause) {
-            node.fail("The log of group " + group.number() + " cannot be written any more.", cause);
-        }
+    @Override
+    public void logFailed(@Nullable Throwable cause) {
+        node.fail("The log of group " + group.number() + " cannot be written any more.", cause);
+    }
 
-        @Override
-        public void closed() {
-            node.failClosed(group.number());
-        }
+    @Override
+    public void closed() {
+        node.failClosed(group.number());
     }
 }

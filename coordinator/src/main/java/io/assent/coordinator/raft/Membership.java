@@ -1,22 +1,21 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log.Members;
-import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of the groups that this node leads, one replica at a time (Ongaro 2014, section 4.1). A node that
+ * Hands over the groups that this node leads, and changes their members, one at a time (Ongaro 2014, section 4.1). A node that
  * lost its data comes back as another replica: first the lost one leaves, then the new one comes in. The other order, or
  * both at once, would have the leader talk to the new one under the name of the lost one, at whose address it listens.
  */
@@ -41,19 +40,49 @@ final class Membership {
     private static final String UNDER_WAY = "a change of its replicas is under way";
 
     private final Topology topology;
-    private final ClientId client = ClientId.randomId();
-    private final AtomicLong calls = new AtomicLong();
+    private final LogProperties properties;
 
-    Membership(Topology topology) {
+    Membership(Topology topology, LogProperties properties) {
         this.topology = topology;
+        this.properties = properties;
+    }
+
+    /** Hands the leadership of a group that is led here to one of these replicas; never fails. */
+    CompletableFuture<?> transfer(GroupLog log, Predicate<String> to) {
+        RaftServer.Division division = log.division();
+        String next = division == null || !division.getInfo().isLeader()
+                ? null
+                : successor(division, to).orElse(null);
+        if (division == null || next == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        int group = log.group().number();
+        long timeout = Math.max(1, properties.transferTimeout().toMillis());
+        var request = new TransferLeadershipRequest(
+                ClientId.randomId(), division.getId(), log.id(), 0, RaftPeerId.valueOf(next), timeout);
+        return EngineCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
+                .thenAccept(failure -> failure.ifPresentOrElse(
+                        cause -> LOG.warn(
+                                "group={} could not be handed over to node={}: {}", group, next, cause.toString()),
+                        () -> LOG.info("group={} is handed over to node={}", group, next)));
+    }
+
+    /** The follower that answers and has most of the log, among those that may lead. */
+    private Optional<String> successor(RaftServer.Division division, Predicate<String> to) {
+        long silent = 2 * properties.election().timeoutMax().toMillis();
+        return Replicas.followers(division).stream()
+                .filter(follower -> follower.silentMillis() <= silent && to.test(follower.replica()))
+                .max(Comparator.comparingLong(Replicas.Follower::matchIndex))
+                .map(Replicas.Follower::replica);
     }
 
     /** See {@link io.assent.coordinator.leader.Log#settle}. */
-    CompletableFuture<Members> settle(RaftServer server, GroupLog log, String node, @Nullable String replica) {
+    CompletableFuture<Members> settle(GroupLog log, String node, @Nullable String replica) {
         RaftServer.Division division = log.division();
         if (division == null || !division.getInfo().isLeader()) {
             return CompletableFuture.completedFuture(new Members(new TreeSet<>(), "this node does not lead the group"));
         }
+        RaftServer server = division.getRaftServer();
         List<RaftPeer> members = List.copyOf(division.getRaftConf().getCurrentPeers());
         Optional<RaftPeer> present = members.stream()
                 .filter(peer -> ReplicaId.nodeOf(peer.getId().toString()).equals(node))
@@ -108,49 +137,30 @@ final class Membership {
     }
 
     private CompletableFuture<Members> change(RaftServer server, GroupLog log, List<RaftPeer> from, List<RaftPeer> to) {
-        LOG.info("group={} is to have the replicas {}, and has {}", log.group().number(), names(to), names(from));
-        try {
-            return server.setConfigurationAsync(new SetConfigurationRequest(
-                            client,
-                            server.getId(),
-                            log.id(),
-                            calls.incrementAndGet(),
-                            SetConfigurationRequest.Arguments.newBuilder()
-                                    .setServersInCurrentConf(from)
-                                    .setServersInNewConf(to)
-                                    .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                                    .build()))
-                    .handle((reply, failure) -> told(log, from, to, reply, failure))
-                    .completeOnTimeout(standing(from, UNDER_WAY), PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (IOException | RuntimeException e) {
-            return CompletableFuture.completedFuture(told(log, from, to, null, e));
-        }
+        int group = log.group().number();
+        LOG.info("group={} is to have the replicas {}, and has {}", group, names(to), names(from));
+        var change = SetConfigurationRequest.Arguments.newBuilder()
+                .setServersInCurrentConf(from)
+                .setServersInNewConf(to)
+                .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                .build();
+        var request = new SetConfigurationRequest(ClientId.randomId(), server.getId(), log.id(), 0, change);
+        return EngineCall.failureOf(() -> server.setConfigurationAsync(request))
+                .thenApply(failure -> changed(group, from, to, failure))
+                .completeOnTimeout(standing(from, UNDER_WAY), PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private static Members told(
-            GroupLog log,
-            List<RaftPeer> from,
-            List<RaftPeer> to,
-            @Nullable RaftClientReply reply,
-            @Nullable Throwable failure) {
-        if (failure == null && reply != null && reply.isSuccess()) {
-            LOG.info("group={} has the replicas {}", log.group().number(), names(to));
+    private static Members changed(int group, List<RaftPeer> from, List<RaftPeer> to, Optional<Throwable> failure) {
+        if (failure.isEmpty()) {
+            LOG.info("group={} has the replicas {}", group, names(to));
             return standing(to, null);
         }
-        Throwable cause = rootOf(failure != null || reply == null ? failure : reply.getException());
-        if (cause instanceof ReconfigurationInProgressException) {
+        if (failure.get() instanceof ReconfigurationInProgressException) {
             return standing(from, UNDER_WAY);
         }
-        LOG.warn(
-                "group={} could not change its replicas to {}: {}",
-                log.group().number(),
-                names(to),
-                String.valueOf(cause));
+        String cause = failure.get().toString();
+        LOG.warn("group={} could not change its replicas to {}: {}", group, names(to), cause);
         return standing(from, "the change failed: " + cause);
-    }
-
-    private static @Nullable Throwable rootOf(@Nullable Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     private static CompletableFuture<Members> settled(List<RaftPeer> members) {

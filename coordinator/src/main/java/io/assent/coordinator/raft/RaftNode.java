@@ -11,20 +11,11 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,11 +38,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private final @Nullable SslBundle sslBundle;
     private final List<GroupLog> groups;
     private final OwnReplica own;
-    private final RaftPeerId self;
     private final Membership membership;
-    private final Snapshots snapshots = new Snapshots();
-    private final ClientId client = ClientId.randomId();
-    private final AtomicLong calls = new AtomicLong();
     private final DiskSpace space;
     /** A thread for each task, so that none waits for another one that waits for the engine. */
     private final ScheduledExecutorService watch = Executors.newScheduledThreadPool(
@@ -80,13 +67,12 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         this.end = end;
         this.sslBundle = sslBundle;
         this.own = OwnReplica.of(topology, properties.marker());
-        this.self = RaftPeerId.valueOf(own.id());
-        this.membership = new Membership(topology);
+        this.membership = new Membership(topology, properties);
         this.space = new DiskSpace(topology.dataDir(), properties.space());
         LogEntry.Origin origin = new LogEntry.Origin(own.id(), new SecureRandom().nextLong());
         this.groups = topology.hosted()
                 .sorted(Comparator.comparingInt(Topology.Group::number))
-                .map(group -> new GroupLog(group, origin, properties.append(), this, meters))
+                .map(group -> new GroupLog(group, origin, properties.append(), this, membership, meters))
                 .toList();
     }
 
@@ -137,7 +123,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             watch(this::watchGroups, Duration.ofMillis(WATCH_MILLIS));
             watch(this::watchNode, properties.space().checkInterval());
             if (properties.snapshot().interval().isPositive()) {
-                watch(this::takeSnapshots, properties.snapshot().interval());
+                watch(
+                        () -> groups.forEach(Snapshots::takeInTime),
+                        properties.snapshot().interval());
             }
             started = true;
         } finally {
@@ -224,23 +212,13 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         }
     }
 
-    private void takeSnapshots() {
-        RaftServer present = server;
-        if (present == null) {
-            return;
-        }
-        groups.forEach(group -> snapshots.takeInTime(present, group));
-    }
-
     @Override
     public Backup take(int group, long index) throws IOException {
-        RaftServer present = server;
-        Optional<GroupLog> hosted =
-                groups.stream().filter(log -> log.group().number() == group).findFirst();
-        if (present == null || hosted.isEmpty()) {
-            throw new IOException("The log of group " + group + " does not run here");
-        }
-        return snapshots.backUp(present, hosted.get(), index);
+        GroupLog hosted = groups.stream()
+                .filter(log -> log.group().number() == group)
+                .findFirst()
+                .orElseThrow(() -> new IOException("The log of group " + group + " does not run here"));
+        return Snapshots.backUp(hosted, index);
     }
 
     /** Hands the leadership of every led group to another node, within the transfer timeout; where there is one. */
@@ -251,58 +229,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     }
 
     private CompletableFuture<Void> transferAll() {
-        return CompletableFuture.allOf(
-                groups.stream().map(group -> transfer(group, any -> true)).toArray(CompletableFuture<?>[]::new));
-    }
-
-    /** Hands the leadership of a group that is led here to one of these replicas. */
-    CompletableFuture<?> transfer(GroupLog group, Predicate<String> to) {
-        RaftServer present = server;
-        RaftServer.Division division = group.division();
-        if (present == null || division == null || !division.getInfo().isLeader()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        Optional<String> successor = successor(division, to);
-        if (successor.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        long timeout = Math.max(1, properties.transferTimeout().toMillis());
-        try {
-            return present.transferLeadershipAsync(new TransferLeadershipRequest(
-                            client,
-                            self,
-                            group.id(),
-                            calls.incrementAndGet(),
-                            RaftPeerId.valueOf(successor.get()),
-                            timeout))
-                    .handle((reply, failure) -> tell(group, successor.get(), reply, failure));
-        } catch (IOException | RuntimeException e) {
-            return CompletableFuture.completedFuture(tell(group, successor.get(), null, e));
-        }
-    }
-
-    private static boolean tell(
-            GroupLog group, String successor, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
-        boolean done = failure == null && reply != null && reply.isSuccess();
-        if (done) {
-            LOG.info("group={} is handed over to node={}", group.group().number(), successor);
-        } else {
-            LOG.warn(
-                    "group={} could not be handed over to node={}: {}",
-                    group.group().number(),
-                    successor,
-                    failure != null || reply == null ? failure : String.valueOf(reply.getException()));
-        }
-        return done;
-    }
-
-    /** The follower that answers and has most of the log, among those that may lead. */
-    private Optional<String> successor(RaftServer.Division division, Predicate<String> to) {
-        long silent = 2 * properties.election().timeoutMax().toMillis();
-        return Replicas.followers(division).stream()
-                .filter(follower -> follower.silentMillis() <= silent && to.test(follower.replica()))
-                .max(Comparator.comparingLong(Replicas.Follower::matchIndex))
-                .map(Replicas.Follower::replica);
+        return CompletableFuture.allOf(groups.stream()
+                .map(group -> membership.transfer(group, any -> true))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Hands over, then closes the engine, within the close timeout; what is under way is refused or unknown. */
@@ -365,7 +294,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     void failClosed(int group) {
         fail(
                 "The engine closed group " + group + ", as it does when the other nodes have taken this replica, "
-                        + self + ", out of it.",
+                        + own.id() + ", out of it.",
                 null);
     }
 
@@ -379,14 +308,5 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         }
         groups.forEach(group -> group.accept(false));
         end.because(reason, cause);
-    }
-
-    /** See {@link Log#settle}. */
-    CompletionStage<Log.Members> settle(GroupLog log, String node, @Nullable String replica) {
-        RaftServer present = server;
-        return present == null
-                ? CompletableFuture.completedFuture(
-                        new Log.Members(new TreeSet<>(), "the log of this node is not started"))
-                : membership.settle(present, log, node, replica);
     }
 }

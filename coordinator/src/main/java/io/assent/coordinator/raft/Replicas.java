@@ -2,13 +2,12 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log.Replica;
 import io.assent.coordinator.leader.Log.Role;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,39 +23,36 @@ final class Replicas {
     record Follower(String replica, long silentMillis, long matchIndex) {}
 
     static List<Replica> of(Topology.Group group, String self, RaftServer.@Nullable Division division) {
-        if (division == null) {
-            return group.nodes().stream().map(node -> unknown(node, null)).toList();
-        }
-        Map<String, String> members = new HashMap<>();
-        division.getRaftConf()
-                .getCurrentPeers()
-                .forEach(peer -> members.put(
-                        ReplicaId.nodeOf(peer.getId().toString()), peer.getId().toString()));
-        long last = division.getRaftLog().getNextIndex() - 1;
-        if (division.getInfo().isLeader()) {
-            Map<String, Follower> followers = new HashMap<>();
-            followers(division).forEach(follower -> followers.put(follower.replica(), follower));
-            return group.nodes().stream()
-                    .map(node -> self.equals(members.get(node))
-                            ? new Replica(node, self, Role.LEADER, last, 0L)
-                            : seenByLeader(node, members.get(node), followers, last))
-                    .toList();
-        }
-        RaftPeerId leader = division.getInfo().getLeaderId();
         return group.nodes().stream()
-                .map(node -> seenByFollower(node, members.get(node), self, leader, division))
+                .map(node ->
+                        division == null ? new Replica(node, null, Role.UNKNOWN, null, null) : of(node, self, division))
                 .toList();
     }
 
-    private static Replica seenByFollower(
-            String node, @Nullable String id, String self, @Nullable RaftPeerId leader, RaftServer.Division division) {
-        if (node.equals(ReplicaId.nodeOf(self))) {
-            long last = division.getRaftLog().getNextIndex() - 1;
-            return new Replica(node, id, roleOf(division), last, null);
+    private static Replica of(String node, String self, RaftServer.Division division) {
+        String id = division.getRaftConf().getCurrentPeers().stream()
+                .map(peer -> peer.getId().toString())
+                .filter(member -> ReplicaId.nodeOf(member).equals(node))
+                .findFirst()
+                .orElse(null);
+        long last = division.getRaftLog().getNextIndex() - 1;
+        DivisionInfo info = division.getInfo();
+        if (info.isLeader()) {
+            if (self.equals(id)) {
+                return new Replica(node, id, Role.LEADER, last, 0L);
+            }
+            for (Follower seen : followers(division)) {
+                if (seen.replica().equals(id)) {
+                    Role role = seen.silentMillis() > SILENT_MILLIS ? Role.UNKNOWN : Role.FOLLOWER;
+                    return new Replica(node, id, role, seen.matchIndex(), Math.max(0, last - seen.matchIndex()));
+                }
+            }
+        } else if (node.equals(ReplicaId.nodeOf(self))) {
+            return new Replica(node, id, info.isCandidate() ? Role.CANDIDATE : Role.FOLLOWER, last, null);
+        } else if (id != null && RaftPeerId.valueOf(id).equals(info.getLeaderId())) {
+            return new Replica(node, id, Role.LEADER, null, 0L);
         }
-        return leader != null && leader.toString().equals(id)
-                ? new Replica(node, id, Role.LEADER, null, 0L)
-                : unknown(node, id);
+        return new Replica(node, id, Role.UNKNOWN, null, null);
     }
 
     /** The followers of this leader; none when it does not lead. */
@@ -76,22 +72,5 @@ final class Replicas {
                         answers.get(i).getLastRpcElapsedTimeMs(),
                         matches[i]))
                 .toList();
-    }
-
-    private static Replica seenByLeader(String node, @Nullable String id, Map<String, Follower> followers, long last) {
-        Follower follower = id == null ? null : followers.get(id);
-        if (follower == null) {
-            return unknown(node, id);
-        }
-        Role role = follower.silentMillis() > SILENT_MILLIS ? Role.UNKNOWN : Role.FOLLOWER;
-        return new Replica(node, id, role, follower.matchIndex(), Math.max(0, last - follower.matchIndex()));
-    }
-
-    private static Role roleOf(RaftServer.Division division) {
-        return division.getInfo().isCandidate() ? Role.CANDIDATE : Role.FOLLOWER;
-    }
-
-    private static Replica unknown(String node, @Nullable String id) {
-        return new Replica(node, id, Role.UNKNOWN, null, null);
     }
 }

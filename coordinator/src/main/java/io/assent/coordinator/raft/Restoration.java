@@ -25,27 +25,14 @@ import org.springframework.util.FileSystemUtils;
  * Founds the groups of a cluster anew, from a backup of each, when all replicas are lost (rule D4). One node does that,
  * and is their only member: the others join, so that no two of them begin with different backups. The terms go on after
  * those of the backup, and each group has another incarnation.
+ *
+ * @param replica the id of this node's replicas: none that was there before
+ * @param backups directory with one file for each group
  */
-final class Restoration {
+record Restoration(Topology topology, String replica, Path backups) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Restoration.class);
     private static final SecureRandom RANDOM = new SecureRandom();
-
-    private final Topology topology;
-    private final String replica;
-    private final Path backups;
-
-    /**
-     * A restoration to come.
-     *
-     * @param replica the id of this node's replicas: none that was there before
-     * @param backups directory with one file for each group
-     */
-    Restoration(Topology topology, String replica, Path backups) {
-        this.topology = topology;
-        this.replica = replica;
-        this.backups = backups;
-    }
 
     /**
      * Writes what the engine finds when it starts.
@@ -77,13 +64,13 @@ final class Restoration {
             }
         }
         if (!present.equals(missing)) {
-            throw refused(
+            throw new StartupRefusedException(
                     "The directory " + backups + " has the backups " + present + ", and the cluster needs " + missing
                             + ".",
                     "Put the backup of each group there, and leave assent.cluster.groups as it was.");
         }
         if (topology.hosted().count() != topology.groups().size()) {
-            throw refused(
+            throw new StartupRefusedException(
                     "Node " + topology.self() + " does not hold every group, and one node has to found them all.",
                     "Restore on a node that holds every group; where there is none, raise assent.cluster.replicas to the"
                             + " number of nodes, on all of them.");
@@ -96,7 +83,7 @@ final class Restoration {
         GroupState state = backup.state();
         LogRecord.Founded before = state.founded();
         if (before == null || state.group() != group) {
-            throw refused(
+            throw new StartupRefusedException(
                     "The file " + file + " is a backup of "
                             + (before == null ? "an empty group" : "group " + state.group()) + ".",
                     "Name each backup after its group.");
@@ -143,15 +130,12 @@ final class Restoration {
     private static LogRecord.Founded following(LogRecord.Founded before) {
         long left = -1 - before.incarnation();
         if (left == 0) {
-            throw refused("No incarnation sorts after that of the backup.", "Start a new cluster instead.");
+            throw new StartupRefusedException(
+                    "No incarnation sorts after that of the backup.", "Start a new cluster instead.");
         }
         byte[] key = new byte[IncarnationKey.LENGTH];
         RANDOM.nextBytes(key);
         long incarnation = before.incarnation() + 1 + Long.remainderUnsigned(RANDOM.nextLong(), left);
         return new LogRecord.Founded(incarnation, new IncarnationKey(key), before.incarnation(), before.slots());
-    }
-
-    private static StartupRefusedException refused(String description, String action) {
-        return new StartupRefusedException(description, action);
     }
 }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
+import java.util.Objects;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
@@ -140,10 +141,7 @@ final class SnapshotStore {
     }
 
     private Path temporaryDirectory() {
-        File directory = temporary;
-        if (directory == null) {
-            throw new IllegalStateException("The snapshot store is not open");
-        }
-        return directory.toPath();
+        return Objects.requireNonNull(temporary, "The snapshot store is not open")
+                .toPath();
     }
 }

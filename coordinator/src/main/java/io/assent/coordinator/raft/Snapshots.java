@@ -2,11 +2,10 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Backups.Backup;
 import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
@@ -22,16 +21,14 @@ final class Snapshots {
     /** One that was under way already may be too old, and the next one may replace what was just found. */
     private static final int ATTEMPTS = 4;
 
-    private final ClientId client = ClientId.randomId();
-    private final AtomicLong calls = new AtomicLong();
+    private Snapshots() {}
 
     /** Takes one now and then, so that a restart replays little. */
-    void takeInTime(RaftServer server, GroupLog group) {
-        var unused = take(server, group).whenComplete((reply, failure) -> {
-            if (failure != null || !reply.isSuccess()) {
-                LOG.warn("group={} took no snapshot at its time", group.group().number(), failure);
-            }
-        });
+    static void takeInTime(GroupLog group) {
+        int number = group.group().number();
+        var unused = take(group)
+                .thenAccept(failure ->
+                        failure.ifPresent(e -> LOG.warn("group={} took no snapshot at its time", number, e)));
     }
 
     /**
@@ -39,25 +36,29 @@ final class Snapshots {
      *
      * @throws IOException when that was not possible
      */
-    Backup backUp(RaftServer server, GroupLog group, long index) throws IOException {
+    static Backup backUp(GroupLog group, long index) throws IOException {
         IOException failure =
                 new IOException("The log of group " + group.group().number() + " took no snapshot");
         for (int i = 0; i < ATTEMPTS; i++) {
             try {
-                take(server, group).join();
+                take(group).join().ifPresent(failure::addSuppressed);
                 SingleFileSnapshotInfo latest = group.machine().latestSnapshot();
                 if (latest != null && latest.getIndex() >= index) {
                     return BackupFile.of(latest);
                 }
-            } catch (CompletionException | IOException e) {
+            } catch (IOException e) {
                 failure.addSuppressed(e);
             }
         }
         throw failure;
     }
 
-    private CompletableFuture<RaftClientReply> take(RaftServer server, GroupLog group) {
-        return server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(
-                client, server.getId(), group.id(), calls.incrementAndGet(), TIMEOUT_MILLIS, 1));
+    private static CompletableFuture<Optional<Throwable>> take(GroupLog group) {
+        return EngineCall.failureOf(() -> {
+            RaftServer server = Objects.requireNonNull(group.division(), "The group is not open")
+                    .getRaftServer();
+            return server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(
+                    ClientId.randomId(), server.getId(), group.id(), 0, TIMEOUT_MILLIS, 1));
+        });
     }
 }

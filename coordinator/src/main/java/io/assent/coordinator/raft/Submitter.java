@@ -141,32 +141,25 @@ final class Submitter implements AutoCloseable {
     }
 
     private void submit(PendingBatch batch) {
-        try {
-            byte[] entry = new LogEntry(origin, batch.number(), batch.term(), batch.records()).toByteArray();
-            // The engine's leader would step down over an entry that is larger than its buffer.
-            if (entry.length > Log.MAX_ENTRY_BYTES) {
-                LOG.error(
-                        "log={} refused a batch of {} records: {} bytes are more than {}",
-                        name,
-                        batch.records().size(),
-                        entry.length,
-                        Log.MAX_ENTRY_BYTES);
-                giveUp(batch);
-                return;
-            }
-            var unused = engine.submit(batch.number(), entry).whenComplete((reply, failure) -> {
-                if (failure != null || reply.getException() != null) {
-                    LOG.debug("log={} batch={} was not applied here", name, batch.number(), causeOf(reply, failure));
+        var unused = EngineCall.failureOf(() -> engine.submit(batch.number(), entryOf(batch)))
+                .thenAccept(failure -> failure.ifPresent(cause -> {
+                    LOG.debug("log={} batch={} was not applied here", name, batch.number(), cause);
                     giveUp(batch);
-                }
-            });
-        } catch (IOException | RuntimeException e) {
-            LOG.debug("log={} batch={} was not taken by the engine", name, batch.number(), e);
-            giveUp(batch);
-        }
+                }));
     }
 
-    private static @Nullable Throwable causeOf(@Nullable RaftClientReply reply, @Nullable Throwable failure) {
-        return failure != null || reply == null ? failure : reply.getException();
+    private byte[] entryOf(PendingBatch batch) throws IOException {
+        byte[] entry = new LogEntry(origin, batch.number(), batch.term(), batch.records()).toByteArray();
+        // The engine's leader would step down over an entry that is larger than its buffer.
+        if (entry.length > Log.MAX_ENTRY_BYTES) {
+            LOG.error(
+                    "log={} refused a batch of {} records: {} bytes are more than {}",
+                    name,
+                    batch.records().size(),
+                    entry.length,
+                    Log.MAX_ENTRY_BYTES);
+            throw new IOException("The entry is too large");
+        }
+        return entry;
     }
 }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -67,14 +68,14 @@ final class SegmentLog implements AutoCloseable {
             }
             Frames.Scan scan = frames.scan(bytes, sequence + 1);
             if (number > 1 && scan.payloads().isEmpty()) {
-                throw damaged(number, 0, "where it has had a record since it was begun", null);
+                throw damaged(number, 0, "where it has had a record since it was begun");
             }
             for (byte[] payload : scan.payloads()) {
                 sequence++;
                 apply(number, payload, to);
             }
             if (scan.end() < bytes.length && (number < directory.newest() || scan.goodFollows())) {
-                throw damaged(number, scan.end(), "and good records follow", null);
+                throw damaged(number, scan.end(), "and good records follow");
             }
             size = scan.end();
         }
@@ -82,8 +83,7 @@ final class SegmentLog implements AutoCloseable {
             throw damaged(
                     directory.newest(),
                     size,
-                    "and it ends at frame " + sequence + ", while frame " + watermark.sequence() + " was answered for",
-                    null);
+                    "and it ends at frame " + sequence + ", while frame " + watermark.sequence() + " was answered for");
         }
         FileChannel newest = files.open(directory.segment(directory.newest()), StandardOpenOption.WRITE);
         channel = newest;
@@ -108,15 +108,14 @@ final class SegmentLog implements AutoCloseable {
         return bytes.length < Frames.HEADER ? 0 : ByteBuffer.wrap(bytes).getLong(Integer.BYTES + Integer.BYTES);
     }
 
-    private StartupRefusedException damaged(int number, long at, String why, @Nullable Throwable cause) {
+    private StartupRefusedException damaged(int number, long at, String why) {
         Path segment = directory.segment(number);
         return new StartupRefusedException(
                 "The acceptor's records in " + segment + " are damaged at byte " + at + ", " + why
                         + ": this is not a write that was cut short, promises may be lost.",
                 "Do not change the file. Restore the disk if that can be done without going back in time; else leave"
                         + " this replica stopped, let the others go on, move all that is left out of the data directory,"
-                        + " and start the node with assent.cluster.join: it comes back as a new replica.",
-                cause);
+                        + " and start the node with assent.cluster.join: it comes back as a new replica.");
     }
 
     /** Puts records into the newest segment, as one frame; they are on the disk when this returns. */
@@ -155,11 +154,7 @@ final class SegmentLog implements AutoCloseable {
     }
 
     private FileChannel channel() {
-        FileChannel open = channel;
-        if (open == null) {
-            throw new IllegalStateException("The acceptor's log is not open");
-        }
-        return open;
+        return Objects.requireNonNull(channel, "The acceptor's log is not open");
     }
 
     /** The records of the oldest segment. */

@@ -53,21 +53,14 @@ final class StorageDirectory implements AutoCloseable {
     static StorageDirectory open(
             AcceptorStoreSettings settings, StorageFiles files, @Nullable AcceptorId known, LongSupplier incarnations) {
         Path root = settings.directory();
-        LockedDirectory lock = LockedDirectory.take(root);
-        try {
+        return LockedDirectory.open(root, lock -> {
             Path file = root.resolve(FILE);
             StorageDirectory directory = Files.exists(file)
                     ? existing(settings, lock, known)
                     : found(settings, files, lock, known, incarnations);
             directory.checkSegments();
             return directory;
-        } catch (IOException e) {
-            lock.close();
-            throw LockedDirectory.unusable(root, e);
-        } catch (RuntimeException e) {
-            lock.close();
-            throw e;
-        }
+        });
     }
 
     private static StorageDirectory existing(
