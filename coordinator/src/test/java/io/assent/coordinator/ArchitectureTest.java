@@ -163,7 +163,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule SECURITY_JUDGES_ALONE = HouseRules.arrow(
-            SECURITY + "..", "whoever calls or is called may ask it, because it needs none of them", API, NODE);
+            SECURITY + "..", "whoever calls or is called may ask it, because it needs none of them", IDS, API, NODE);
 
     @ArchTest
     static final ArchRule A_NODE_STANDS_ON_NOTHING =

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.greenbytes.http.sfv.IntegerItem;
 import org.greenbytes.http.sfv.Item;
@@ -36,8 +35,6 @@ public final class BranchField {
 
     /** Ends a list that names all branches which the service knows; alone it says that there are none. */
     private static final String END = "end";
-
-    private static final Pattern PARTICIPANT_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     private BranchField() {}
 
@@ -145,8 +142,7 @@ public final class BranchField {
     }
 
     private static StringItem participant(ListElement<?> element) {
-        if (element instanceof StringItem name
-                && PARTICIPANT_ID.matcher(name.get()).matches()) {
+        if (element instanceof StringItem name && Member.isParticipantId(name.get())) {
             return name;
         }
         throw new MalformedBranchFieldException("a member is not a participant id", null);

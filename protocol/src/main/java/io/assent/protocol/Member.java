@@ -2,6 +2,8 @@ package io.assent.protocol;
 
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,8 @@ public record Member(
     /** What a participant speaks that names nothing: PAXOS_COMMIT works for it by relay, THREE_PHASE must be named. */
     public static final List<Protocol> DEFAULT_PROTOCOLS = List.of(Protocol.TWO_PHASE, Protocol.PAXOS_COMMIT);
 
+    private static final Pattern PARTICIPANT_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+
     public Member {
         protocols = List.copyOf(protocols);
     }
@@ -37,6 +41,11 @@ public record Member(
     /** A member that is known by name and endpoint only. */
     public static Member of(String participant, String endpoint) {
         return new Member(participant, endpoint, null, DEFAULT_PROTOCOLS, false, null, null, null);
+    }
+
+    /** Whether a participant may be called so. */
+    public static boolean isParticipantId(String text) {
+        return PARTICIPANT_ID.matcher(text).matches();
     }
 
     /** The same member with this vote. */
@@ -55,6 +64,6 @@ public record Member(
     }
 
     private static Set<String> participants(List<Member> members) {
-        return members.stream().map(Member::participant).collect(java.util.stream.Collectors.toUnmodifiableSet());
+        return members.stream().map(Member::participant).collect(Collectors.toUnmodifiableSet());
     }
 }

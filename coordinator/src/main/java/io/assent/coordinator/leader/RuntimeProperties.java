@@ -1,5 +1,7 @@
 package io.assent.coordinator.leader;
 
+import static org.springframework.util.Assert.isTrue;
+
 import io.assent.protocol.coordinator.IntentLog;
 import java.time.Duration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -32,12 +34,12 @@ public record RuntimeProperties(
     private static final int COMMIT_REQUESTS = 2_048;
 
     public RuntimeProperties {
-        require(retention.toSeconds() >= 1 && retention.toDays() <= 365, "assent.log.retention must be 1s to 365d");
-        require(heartbeat.isZero() || heartbeat.toMillis() >= 50, "assent.log.heartbeat must be 0, or at least 50ms");
-        require(
+        isTrue(retention.toSeconds() >= 1 && retention.toDays() <= 365, "assent.log.retention must be 1s to 365d");
+        isTrue(heartbeat.isZero() || heartbeat.toMillis() >= 50, "assent.log.heartbeat must be 0, or at least 50ms");
+        isTrue(
                 openTransactions >= 1 && pendingRecords >= 1 && requests >= 1,
                 "assent.log.open-transactions, pending-records and requests must be at least 1");
-        require(
+        isTrue(
                 recentAborted >= 0 && recentCommitted >= 0,
                 "assent.log.recent-aborted and recent-committed must not be negative");
     }
@@ -46,11 +48,5 @@ public record RuntimeProperties(
     public RuntimeLimits limits() {
         return new RuntimeLimits(
                 openTransactions, pendingRecords, requests, COMMIT_REQUESTS, recentAborted, recentCommitted, retention);
-    }
-
-    private static void require(boolean holds, String sentence) {
-        if (!holds) {
-            throw new IllegalArgumentException(sentence + ".");
-        }
     }
 }

@@ -5,7 +5,6 @@ import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.membership.MembersController.MembersForm;
 import io.assent.coordinator.membership.MembersController.ReplicaForm;
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.coordinator.paxos.network.Identities;
 import io.assent.coordinator.paxos.network.NodeClient;
 import io.assent.coordinator.routing.ClusterLayout;
 import java.io.IOException;
@@ -53,16 +52,14 @@ public final class Joining {
     private final ClusterLayout layout;
     private final Logs logs;
     private final NodeClient client;
-    private final Identities identities;
 
     /** Nodes of the next version may tell more. */
     private final JsonMapper json = JsonMapper.shared();
 
-    Joining(ClusterLayout layout, Logs logs, NodeClient client, Identities identities) {
+    Joining(ClusterLayout layout, Logs logs, NodeClient client) {
         this.layout = layout;
         this.logs = logs;
         this.client = client;
-        this.identities = identities;
     }
 
     /**
@@ -73,7 +70,7 @@ public final class Joining {
      */
     public void refuseWhatIsLost() {
         List<CompletableFuture<Map<Integer, List<String>>>> asked =
-                others().stream().map(identities::holders).toList();
+                others().stream().map(client::holders).toList();
         for (Log log : logs.hosted()) {
             int group = log.state().group();
             if (asked.stream()
@@ -94,7 +91,7 @@ public final class Joining {
      */
     public void refuseBesideOthers() {
         Map<String, CompletableFuture<Map<Integer, List<String>>>> asked = new TreeMap<>();
-        others().forEach(url -> asked.put(url, identities.holders(url)));
+        others().forEach(url -> asked.put(url, client.holders(url)));
         asked.forEach((url, answer) -> {
             if (!answer.join().isEmpty()) {
                 throw new StartupRefusedException(

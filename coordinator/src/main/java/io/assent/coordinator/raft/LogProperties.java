@@ -1,11 +1,14 @@
 package io.assent.coordinator.raft;
 
+import static org.springframework.util.Assert.isTrue;
+
 import io.assent.coordinator.leader.Log;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.unit.DataSize;
 
 /**
@@ -53,11 +56,11 @@ public record LogProperties(
             @DefaultValue("2s") Duration stepDownWait) {
 
         public Election {
-            require(timeoutMin.toMillis() >= 50, "assent.raft.election.timeout-min must be at least 50ms");
-            require(
-                    timeoutMax.compareTo(timeoutMin) > 0 && timeoutMax.compareTo(LONGEST) <= 0,
+            isTrue(timeoutMin.toMillis() >= 50, "assent.raft.election.timeout-min must be at least 50ms");
+            isTrue(
+                    timeoutMax.compareTo(timeoutMin) > 0 && timeoutMax.compareTo(Duration.ofHours(1)) <= 0,
                     "assent.raft.election.timeout-max must be more than assent.raft.election.timeout-min, and 1h at most");
-            requireTime(stepDownWait, "election.step-down-wait");
+            between("election.step-down-wait", stepDownWait, "1ms", "1h");
         }
     }
 
@@ -78,15 +81,13 @@ public record LogProperties(
             @DefaultValue("10s") Duration retryCacheExpiry) {
 
         public Append {
-            require(
-                    timeout.toMillis() >= 100 && timeout.compareTo(LONGEST) <= 0,
-                    "assent.raft.append.timeout must be 100ms to 1h");
-            require(
+            between("append.timeout", timeout, "100ms", "1h");
+            isTrue(
                     pendingBatches >= 1 && pendingBatches <= 4_096,
                     "assent.raft.append.pending-batches must be 1 to 4,096");
-            requireSize(pendingSize, ENTRIES, DataSize.ofGigabytes(1), "append.pending-size must be 1MB to 1GB");
-            requireSize(bufferSize, ENTRIES, MESSAGE, "append.buffer-size must be 1MB to 63MB");
-            requireTime(retryCacheExpiry, "append.retry-cache-expiry");
+            between("append.pending-size", pendingSize, ENTRIES, "1GB");
+            between("append.buffer-size", bufferSize, ENTRIES, MESSAGE);
+            between("append.retry-cache-expiry", retryCacheExpiry, "1ms", "1h");
         }
     }
 
@@ -107,13 +108,13 @@ public record LogProperties(
             @DefaultValue("32MB") DataSize cachedSize) {
 
         public Segment {
-            requireSize(size, DataSize.ofKilobytes(4), DataSize.ofGigabytes(1), "segment.size must be 4KB to 1GB");
-            require(
+            between("segment.size", size, "4KB", "1GB");
+            isTrue(
                     preallocated.toBytes() >= 1024 && preallocated.compareTo(size) <= 0,
                     "assent.raft.segment.preallocated must be 1KB to assent.raft.segment.size");
-            requireSize(writeBuffer, ENTRIES, MESSAGE, "segment.write-buffer must be 1MB to 63MB");
-            require(cachedSegments >= 2, "assent.raft.segment.cached-segments must be at least 2");
-            require(cachedSize.toBytes() > 0, "assent.raft.segment.cached-size must be more than nothing");
+            between("segment.write-buffer", writeBuffer, ENTRIES, MESSAGE);
+            isTrue(cachedSegments >= 2, "assent.raft.segment.cached-segments must be at least 2");
+            isTrue(cachedSize.toBytes() > 0, "assent.raft.segment.cached-size must be more than nothing");
         }
     }
 
@@ -132,9 +133,9 @@ public record LogProperties(
             @DefaultValue("false") boolean onStop) {
 
         public Snapshot {
-            require(threshold >= 1, "assent.raft.snapshot.threshold must be at least 1");
-            require(!interval.isNegative(), "assent.raft.snapshot.interval must not be negative");
-            require(retained >= 2, "assent.raft.snapshot.retained must be at least 2");
+            isTrue(threshold >= 1, "assent.raft.snapshot.threshold must be at least 1");
+            isTrue(!interval.isNegative(), "assent.raft.snapshot.interval must not be negative");
+            isTrue(retained >= 2, "assent.raft.snapshot.retained must be at least 2");
         }
     }
 
@@ -152,46 +153,39 @@ public record LogProperties(
             @DefaultValue("1s") Duration checkInterval) {
 
         public Space {
-            require(!low.isNegative(), "assent.raft.space.low must not be negative");
-            require(!ballast.isNegative(), "assent.raft.space.ballast must not be negative");
-            require(checkInterval.toMillis() >= 10, "assent.raft.space.check-interval must be at least 10ms");
+            isTrue(!low.isNegative(), "assent.raft.space.low must not be negative");
+            isTrue(!ballast.isNegative(), "assent.raft.space.ballast must not be negative");
+            isTrue(checkInterval.toMillis() >= 10, "assent.raft.space.check-interval must be at least 10ms");
         }
     }
 
-    /** Two of the largest entries. */
-    private static final DataSize ENTRIES = DataSize.ofBytes(2L * Log.MAX_ENTRY_BYTES);
+    /** Two entries of {@link Log#MAX_ENTRY_BYTES}. */
+    private static final String ENTRIES = 2 * Log.MAX_ENTRY_BYTES / (1024 * 1024) + "MB";
 
     /** The engine's messages have 64 MB at most, and need one of them for themselves. */
-    private static final DataSize MESSAGE = DataSize.ofMegabytes(63);
-
-    private static final Duration LONGEST = Duration.ofHours(1);
+    private static final String MESSAGE = "63MB";
 
     public LogProperties {
-        require(
+        isTrue(
                 segment.writeBuffer().compareTo(append.bufferSize()) >= 0,
                 "assent.raft.segment.write-buffer (" + segment.writeBuffer().toBytes()
                         + "B) must not be less than assent.raft.append.buffer-size ("
                         + append.bufferSize().toBytes() + "B)");
-        requireTime(stagingTimeout, "staging-timeout");
-        require(
-                !transferTimeout.isNegative() && transferTimeout.compareTo(LONGEST) <= 0,
-                "assent.raft.transfer-timeout must be 0 to 1h");
-        requireTime(closeTimeout, "close-timeout");
+        between("staging-timeout", stagingTimeout, "1ms", "1h");
+        between("transfer-timeout", transferTimeout, "0", "1h");
+        between("close-timeout", closeTimeout, "1ms", "1h");
     }
 
-    private static void requireTime(Duration time, String name) {
-        require(
-                time.compareTo(Duration.ofMillis(1)) >= 0 && time.compareTo(LONGEST) <= 0,
-                "assent.raft." + name + " must be 1ms to 1h");
+    private static void between(String name, Duration time, String least, String most) {
+        isTrue(
+                time.compareTo(DurationStyle.SIMPLE.parse(least)) >= 0
+                        && time.compareTo(DurationStyle.SIMPLE.parse(most)) <= 0,
+                "assent.raft." + name + " must be " + least + " to " + most);
     }
 
-    private static void requireSize(DataSize size, DataSize least, DataSize most, String sentence) {
-        require(size.compareTo(least) >= 0 && size.compareTo(most) <= 0, "assent.raft." + sentence);
-    }
-
-    private static void require(boolean holds, String sentence) {
-        if (!holds) {
-            throw new IllegalArgumentException(sentence + ".");
-        }
+    private static void between(String name, DataSize size, String least, String most) {
+        isTrue(
+                size.compareTo(DataSize.parse(least)) >= 0 && size.compareTo(DataSize.parse(most)) <= 0,
+                "assent.raft." + name + " must be " + least + " to " + most);
     }
 }

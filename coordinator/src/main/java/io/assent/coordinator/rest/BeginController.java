@@ -9,10 +9,8 @@ import io.assent.coordinator.security.Caller;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.Sha256;
 import jakarta.servlet.http.HttpServletRequest;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -137,13 +135,7 @@ final class BeginController {
             append(text, name);
             append(text, value);
         });
-        try {
-            byte[] digest =
-                    MessageDigest.getInstance("SHA-256").digest(text.toString().getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform provides SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Sha256.of(text.toString()));
     }
 
     private static void append(StringBuilder text, @Nullable String field) {

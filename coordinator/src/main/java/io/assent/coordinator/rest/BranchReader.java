@@ -28,8 +28,6 @@ import org.springframework.stereotype.Component;
 @Component
 final class BranchReader {
     private static final Logger LOG = LoggerFactory.getLogger(BranchReader.class);
-
-    private static final Pattern PARTICIPANT = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final Pattern VISIBLE = Pattern.compile("[!-~]*");
     private static final Pattern TOKEN = Pattern.compile("[ -~]+");
 
@@ -142,7 +140,7 @@ final class BranchReader {
             errors.add(path + "participant", "is missing");
         } else {
             errors.require(
-                    PARTICIPANT.matcher(participant).matches(),
+                    Member.isParticipantId(participant),
                     path + "participant",
                     "must be 1 to 64 letters, digits, dots, dashes or underscores");
         }

@@ -1,5 +1,7 @@
 package io.assent.coordinator.rest;
 
+import static org.springframework.util.Assert.isTrue;
+
 import io.assent.coordinator.leader.Log;
 import java.time.Duration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -60,40 +62,34 @@ public record LimitProperties(
     private static final int MAX_TEXT = 32_768;
 
     public LimitProperties {
-        require(body.toBytes() >= 1_024 && body.compareTo(MAX_BODY) <= 0, "assent.limits.body must be 1KB to 64MB");
-        require(branches >= 1 && branches <= 1_024, "assent.limits.branches must be 1 to 1,024");
-        require(
+        isTrue(body.toBytes() >= 1_024 && body.compareTo(MAX_BODY) <= 0, "assent.limits.body must be 1KB to 64MB");
+        isTrue(branches >= 1 && branches <= 1_024, "assent.limits.branches must be 1 to 1,024");
+        isTrue(
                 endpoint >= 1 && endpoint <= MAX_TEXT && token >= 1 && token <= MAX_TEXT,
                 "assent.limits.endpoint and assent.limits.token must be 1 to 32,768");
-        require(lookups >= 1, "assent.limits.lookups must be at least 1");
+        isTrue(lookups >= 1, "assent.limits.lookups must be at least 1");
         int most = (int) ((Log.MAX_ENTRY_BYTES - ENTRY_BYTES) / (MEMBER_BYTES + 2L * endpoint + token));
-        require(
+        isTrue(
                 branches <= most,
                 "assent.limits.branches must be at most " + most + " while assent.limits.endpoint is " + endpoint
                         + " and assent.limits.token is " + token
                         + ": the decision of a transaction must fit one entry of the log, which has "
                         + Log.MAX_ENTRY_BYTES + " bytes; lower one of the three");
-        require(
+        isTrue(
                 labels >= 0 && labelName >= 1 && labelValue >= 0 && name >= 0 && initiator >= 0 && message >= 0,
                 "The bounds of texts and labels under assent.limits must not be negative");
-        require(
+        isTrue(
                 timeoutMin.toMillis() >= 1
                         && timeoutMin.compareTo(timeout) <= 0
                         && timeout.compareTo(timeoutMax) <= 0
                         && timeoutMax.compareTo(Duration.ofDays(365)) <= 0,
                 "assent.limits.timeout must lie between assent.limits.timeout-min, which must be at least 1ms, and"
                         + " assent.limits.timeout-max, which must be at most 365d");
-        require(
+        isTrue(
                 !waitDefault.isNegative()
                         && waitDefault.compareTo(waitMax) <= 0
                         && waitMax.compareTo(Duration.ofDays(1)) <= 0,
                 "assent.limits.wait-default must lie between nothing and assent.limits.wait-max, which must be at most"
                         + " 1d");
-    }
-
-    private static void require(boolean holds, String sentence) {
-        if (!holds) {
-            throw new IllegalArgumentException(sentence + ".");
-        }
     }
 }

@@ -1,10 +1,8 @@
 package io.assent.coordinator.routing;
 
+import io.assent.protocol.api.Sha256;
 import io.assent.protocol.state.SlotRange;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -93,13 +91,7 @@ public final class ClusterLayout {
     }
 
     private static long weight(int group, Node node) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256")
-                    .digest((group + "/" + node.id()).getBytes(StandardCharsets.UTF_8));
-            return ByteBuffer.wrap(digest).getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform provides SHA-256", e);
-        }
+        return ByteBuffer.wrap(Sha256.of(group + "/" + node.id())).getLong();
     }
 
     /** This node. */

@@ -1,5 +1,7 @@
 package io.assent.coordinator.routing;
 
+import static org.springframework.util.Assert.isTrue;
+
 import io.assent.protocol.api.HostNames;
 import java.net.URI;
 import java.nio.file.Path;
@@ -60,19 +62,19 @@ public record ClusterProperties(
 
     public ClusterProperties {
         nodes = List.copyOf(nodes);
-        require(groups >= 1 && groups <= MAX_GROUPS, "assent.cluster.groups must be 1 to " + MAX_GROUPS);
-        require(replicas >= 1, "assent.cluster.replicas must be at least 1");
-        require(maxHeld >= 0, "assent.cluster.max-held must not be negative");
-        require(maxForwarded >= 1, "assent.cluster.max-forwarded must be at least 1");
-        require(!hold.isNegative(), "assent.cluster.hold must not be negative");
-        require(connectTimeout.isPositive(), "assent.cluster.connect-timeout must be more than nothing");
-        require(peerTimeout.isPositive(), "assent.cluster.peer-timeout must be more than nothing");
+        isTrue(groups >= 1 && groups <= MAX_GROUPS, "assent.cluster.groups must be 1 to " + MAX_GROUPS);
+        isTrue(replicas >= 1, "assent.cluster.replicas must be at least 1");
+        isTrue(maxHeld >= 0, "assent.cluster.max-held must not be negative");
+        isTrue(maxForwarded >= 1, "assent.cluster.max-forwarded must be at least 1");
+        isTrue(!hold.isNegative(), "assent.cluster.hold must not be negative");
+        isTrue(connectTimeout.isPositive(), "assent.cluster.connect-timeout must be more than nothing");
+        isTrue(peerTimeout.isPositive(), "assent.cluster.peer-timeout must be more than nothing");
         checkNodes(nodes);
         requireHost(String.valueOf(join), "assent.cluster.join");
-        require(
+        isTrue(
                 join == null || isBaseUrl(join) && nodes.size() > 1,
                 "assent.cluster.join must be the base URL of another one of assent.cluster.nodes");
-        require(
+        isTrue(
                 join == null || restore == null,
                 "assent.cluster.join and assent.cluster.restore exclude each other: one node restores, the others join");
     }
@@ -83,24 +85,24 @@ public record ClusterProperties(
             Node node = nodes.get(i);
             String name = "assent.cluster.nodes[" + i + "]";
             String id = node.id();
-            require(
+            isTrue(
                     id != null && NodeProperties.ID.matcher(id).matches(),
                     name + ".id must be 1 to 64 letters, digits, dots, dashes or underscores");
             requireHost(String.valueOf(node.url()), name + ".url");
-            require(isBaseUrl(node.url()), name + ".url must be a base URL such as http://127.0.0.1:8081");
+            isTrue(isBaseUrl(node.url()), name + ".url must be a base URL such as http://127.0.0.1:8081");
             String raft = node.raft();
             requireHost(String.valueOf(raft), name + ".raft");
-            require(
+            isTrue(
                     raft != null && RAFT_ADDRESS.matcher(raft).matches(),
                     name + ".raft must be host:port such as 127.0.0.1:9081");
-            require(seen.add("id " + id), name + ".id is the id of an earlier node");
-            require(seen.add("url " + baseUrl(node.url())), name + ".url is the URL of an earlier node");
-            require(seen.add("raft " + raft), name + ".raft is the address of an earlier node");
+            isTrue(seen.add("id " + id), name + ".id is the id of an earlier node");
+            isTrue(seen.add("url " + baseUrl(node.url())), name + ".url is the URL of an earlier node");
+            isTrue(seen.add("raft " + raft), name + ".raft is the address of an earlier node");
         }
     }
 
     private static void requireHost(String address, String name) {
-        HostNames.underscoreIn(address).ifPresent(wrong -> require(false, name + " " + wrong));
+        HostNames.underscoreIn(address).ifPresent(wrong -> isTrue(false, name + " " + wrong));
     }
 
     private static boolean isBaseUrl(@Nullable URI url) {
@@ -118,11 +120,5 @@ public record ClusterProperties(
     static String baseUrl(@Nullable URI url) {
         String text = String.valueOf(url);
         return text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
-    }
-
-    private static void require(boolean holds, String sentence) {
-        if (!holds) {
-            throw new IllegalArgumentException(sentence + ".");
-        }
     }
 }

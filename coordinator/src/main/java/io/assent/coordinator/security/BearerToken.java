@@ -1,9 +1,8 @@
 package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
-import java.nio.charset.StandardCharsets;
+import io.assent.protocol.api.Sha256;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +17,13 @@ final class BearerToken {
     private static final String SCHEME = "Bearer ";
 
     private final String text;
+
+    /** Digests have one length, so that a comparison does not tell the length of the secret either. */
     private final byte[] digest;
 
     private BearerToken(String text) {
         this.text = text;
-        this.digest = digest(text);
+        this.digest = Sha256.of(text);
     }
 
     /**
@@ -46,15 +47,6 @@ final class BearerToken {
         return authorization != null && authorization.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
                 ? authorization.substring(SCHEME.length()).strip()
                 : null;
-    }
-
-    /** Digests have one length, so the comparison does not tell the length of the secret either. */
-    static byte[] digest(String text) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform provides SHA-256", e);
-        }
     }
 
     boolean isOffered(byte[] offered) {

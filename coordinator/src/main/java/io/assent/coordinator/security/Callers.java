@@ -1,6 +1,7 @@
 package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.api.Sha256;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -119,7 +120,7 @@ public final class Callers {
         if (offered == null) {
             return null;
         }
-        Caller known = identifyBySecret(BearerToken.digest(offered));
+        Caller known = identifyBySecret(Sha256.of(offered));
         return known == null && tokens != null && JwtCallers.isToken(offered) ? tokens.identify(offered) : known;
     }
 

@@ -1,6 +1,7 @@
 package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.Member;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class ClientReader {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._@-]{1,64}");
-    private static final Pattern PARTICIPANT = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     private ClientReader() {}
 
@@ -85,7 +85,7 @@ final class ClientReader {
                 "Add the role, or take the participants away.");
         for (String participant : client.participants()) {
             require(
-                    PARTICIPANT.matcher(participant).matches(),
+                    Member.isParticipantId(participant),
                     setting + ".participants has \"" + participant + "\", which is no participant id.",
                     "A participant id has 1 to 64 letters, digits, dots, dashes or underscores.");
         }

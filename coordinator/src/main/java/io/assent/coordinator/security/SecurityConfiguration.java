@@ -1,16 +1,28 @@
 package io.assent.coordinator.security;
 
+import io.assent.coordinator.node.StartupRefusedException;
 import org.springframework.boot.web.server.autoconfigure.ServerProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 
 /** Makes who may call, the allow-list and the checks of a start from the settings. */
 @Configuration(proxyBeanMethods = false)
 class SecurityConfiguration {
 
+    /** Others are not served without a secret, unless the settings say so. */
     @Bean
-    Callers callers(SecurityProperties properties) {
-        return Callers.of(properties);
+    Callers callers(SecurityProperties properties, ServerProperties server) {
+        Callers callers = Callers.of(properties);
+        if (!isLoopback(server) && !callers.needSecret() && !properties.open()) {
+            throw new StartupRefusedException(
+                    "The node would listen on " + address(server)
+                            + ", which others can reach, without a shared secret.",
+                    "Set assent.security.secret (at least 32 characters) or assent.security.clients, or listen on"
+                            + " loopback (leave server.address unset), or say that everybody may decide transactions here:"
+                            + " assent.security.open=true.");
+        }
+        return callers;
     }
 
     @Bean
@@ -18,15 +30,37 @@ class SecurityConfiguration {
         return Credentials.of(properties, callers);
     }
 
+    /** Made after the callers: of the two refusals, the missing secret is told first. */
     @Bean
-    ListenAddress listenAddress(ServerProperties server, Callers callers, SecurityProperties properties) {
-        ListenAddress address = new ListenAddress(server.getAddress());
-        address.requireSecret(callers, properties.open());
-        return address;
+    @DependsOn("callers")
+    AllowedEndpoints allowedEndpoints(EndpointProperties properties, ServerProperties server) {
+        if (properties.allowedHosts().isEmpty()) {
+            if (isLoopback(server)) {
+                return AllowedEndpoints.loopbackOnly();
+            }
+            throw new StartupRefusedException(
+                    "The node would listen on " + address(server)
+                            + ", which others can reach, and assent.delivery.allowed-hosts"
+                            + " is not set: any caller could make it call any host.",
+                    "Set assent.delivery.allowed-hosts to the names, patterns (*.bank.internal) or address ranges"
+                            + " (10.1.0.0/16) of the participants.");
+        }
+        try {
+            return new AllowedEndpoints(properties.allowedHosts());
+        } catch (IllegalArgumentException e) {
+            throw new StartupRefusedException(
+                    "assent.delivery.allowed-hosts cannot be read: " + e.getMessage() + ".",
+                    "Give names, patterns with *, IP addresses, or ranges such as 10.1.0.0/16.");
+        }
     }
 
-    @Bean
-    AllowedEndpoints allowedEndpoints(ListenAddress address, EndpointProperties properties) {
-        return address.endpoints(properties);
+    private static boolean isLoopback(ServerProperties server) {
+        return server.getAddress() != null && server.getAddress().isLoopbackAddress();
+    }
+
+    private static String address(ServerProperties server) {
+        return server.getAddress() == null
+                ? "every interface"
+                : server.getAddress().getHostAddress();
     }
 }

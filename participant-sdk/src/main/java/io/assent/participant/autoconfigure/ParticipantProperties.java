@@ -1,9 +1,9 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.database.Schema;
+import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -43,8 +43,6 @@ public record ParticipantProperties(
         @DefaultValue("10s") Duration drain,
         @DefaultValue Lookup lookup) {
 
-    private static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
-
     /** What is done about a cache that Hibernate fills before the outcome is known. */
     public enum SecondLevelCache {
         /** The service does not start. */
@@ -59,7 +57,7 @@ public record ParticipantProperties(
      * @throws IllegalArgumentException when one is wrong
      */
     public ParticipantProperties {
-        if (!ID.matcher(id).matches()) {
+        if (!Member.isParticipantId(id)) {
             throw new IllegalArgumentException("assent.participant.id must be 1 to 64 letters, digits, dots, hyphens or"
                     + " underscores, not \"" + id + "\"");
         }

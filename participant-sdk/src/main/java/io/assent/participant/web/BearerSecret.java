@@ -1,8 +1,7 @@
 package io.assent.participant.web;
 
-import java.nio.charset.StandardCharsets;
+import io.assent.protocol.api.Sha256;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /** The secret that coordinators show to a participant, or its absence; compared in constant time, never shown. */
@@ -10,11 +9,12 @@ public final class BearerSecret {
 
     private static final String SCHEME = "Bearer ";
 
+    /** Digests have one length, so that a comparison does not tell the length of the secret either. */
     private final byte @Nullable [] digest;
 
     /** The secret, or null when everybody who reaches the endpoint may send messages. */
     public BearerSecret(@Nullable String secret) {
-        this.digest = secret == null ? null : digest(secret);
+        this.digest = secret == null ? null : Sha256.of(secret);
     }
 
     /** Whether a request with this Authorization header, null when it has none, may pass. */
@@ -26,16 +26,7 @@ public final class BearerSecret {
             return false;
         }
         return MessageDigest.isEqual(
-                digest, digest(authorization.substring(SCHEME.length()).strip()));
-    }
-
-    /** Digests have one length, so that the comparison does not tell the length of the secret. */
-    private static byte[] digest(String text) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform provides SHA-256", e);
-        }
+                digest, Sha256.of(authorization.substring(SCHEME.length()).strip()));
     }
 
     @Override

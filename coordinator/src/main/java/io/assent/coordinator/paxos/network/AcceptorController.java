@@ -164,7 +164,7 @@ final class AcceptorController {
      * which replicas have had data, and what its log knows of each replica's acceptor.
      */
     @Hidden
-    @GetMapping(Identities.PATH)
+    @GetMapping(NodeClient.IDENTITY)
     IdentityForm identity() {
         return new IdentityForm(
                 layout.self().id(),

@@ -1,6 +1,7 @@
 package io.assent.coordinator.paxos.network;
 
 import io.assent.protocol.AcceptorId;
+import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.ParticipantAddress;
 import io.assent.protocol.paxoscommit.Acceptance;
@@ -28,7 +29,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -62,8 +62,6 @@ final class AcceptorJson {
 
     /** A text that is longer could not be recorded, and an acceptor that cannot record stops. */
     private static final int LONGEST_ENDPOINT = 16_384;
-
-    private static final Pattern PARTICIPANT = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     /**
      * Questions of one kind to one acceptor, or votes that it accepted.
@@ -274,7 +272,7 @@ final class AcceptorJson {
         for (@Nullable ParticipantAddress address : addresses) {
             String participant = address == null ? null : address.participant();
             String endpoint = address == null ? null : address.endpoint();
-            if (participant == null || !PARTICIPANT.matcher(participant).matches()) {
+            if (participant == null || !Member.isParticipantId(participant)) {
                 throw new IllegalArgumentException("must name each participant by its id");
             }
             if (endpoint == null || endpoint.length() > LONGEST_ENDPOINT) {

@@ -14,9 +14,9 @@ public final class AcceptorsByGroup {
 
     private final Map<Integer, GroupAcceptors> byNumber = new HashMap<>();
 
-    AcceptorsByGroup(OwnAcceptors own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client, Identities identities) {
+    AcceptorsByGroup(OwnAcceptors own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client) {
         for (OwnAcceptor acceptor : own.all()) {
-            byNumber.put(acceptor.group(), new GroupAcceptors(acceptor, layout, ownUrl, client, identities));
+            byNumber.put(acceptor.group(), new GroupAcceptors(acceptor, layout, ownUrl, client));
         }
     }
 

@@ -25,16 +25,14 @@ final class GroupAcceptors implements Acceptors {
     private final ClusterLayout layout;
     private final OwnUrl ownUrl;
     private final NodeClient client;
-    private final Identities identities;
     private final Map<AcceptorList.Entry, AcceptorConnection> connections = new ConcurrentHashMap<>();
     private volatile BiConsumer<AcceptorId, AcceptorReply.VotesAccepted> listener = (by, votes) -> {};
 
-    GroupAcceptors(OwnAcceptor own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client, Identities identities) {
+    GroupAcceptors(OwnAcceptor own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client) {
         this.own = own;
         this.layout = layout;
         this.ownUrl = ownUrl;
         this.client = client;
-        this.identities = identities;
     }
 
     @Override
@@ -59,8 +57,7 @@ final class GroupAcceptors implements Acceptors {
             return CompletableFuture.completedFuture(
                     Optional.ofNullable(own.self()).map(self -> new AcceptorList.Entry(self, ownUrl.get())));
         }
-        return identities
-                .of(url)
+        return client.identity(url)
                 .thenApply(told -> told.flatMap(who -> who.acceptorOf(own.group()))
                         .filter(id -> id.replica().equals(replica.id()))
                         .map(id -> new AcceptorList.Entry(id, url)));

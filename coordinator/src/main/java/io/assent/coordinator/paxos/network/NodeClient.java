@@ -10,15 +10,23 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.stereotype.Component;
 
 /** Sends one request to another node, once, and brings the body of its answer. */
 @Component
 public final class NodeClient implements DisposableBean {
+    static final String IDENTITY = "/v1/acceptor";
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeClient.class);
 
     /** The time for a whole answer. */
     static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -45,9 +53,22 @@ public final class NodeClient implements DisposableBean {
                 .build();
     }
 
-    /** Fails when there is no answer of success in time. */
-    public CompletableFuture<byte[]> get(String url, String path) {
-        return send(url, path, HttpRequest.newBuilder().GET());
+    /**
+     * Which replicas are known to have had data, by group, as a node's log tells; none when it does not answer in time.
+     * Never fails.
+     */
+    public CompletableFuture<Map<Integer, List<String>>> holders(String url) {
+        return identity(url).thenApply(told -> told.map(IdentityForm::holders).orElse(Map.of()));
+    }
+
+    /** Who the acceptors of a node are; nothing when it does not answer in time and readably. Never fails. */
+    CompletableFuture<Optional<IdentityForm>> identity(String url) {
+        return send(url, IDENTITY, HttpRequest.newBuilder())
+                .thenApply(body -> Optional.of(AcceptorJson.LENIENT.readValue(body, IdentityForm.class)))
+                .exceptionally(failure -> {
+                    LOG.debug("A node did not say who its acceptors are: url={}", url, failure);
+                    return Optional.empty();
+                });
     }
 
     /** Fails when there is no answer of success in time; what it did is not known then. */

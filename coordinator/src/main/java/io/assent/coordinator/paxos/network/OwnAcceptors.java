@@ -28,7 +28,7 @@ import org.springframework.stereotype.Component;
 public final class OwnAcceptors implements AutoCloseable {
 
     private final ClusterLayout layout;
-    private final Identities identities;
+    private final NodeClient client;
     private final SortedMap<Integer, OwnAcceptor> byGroup = new TreeMap<>();
     private volatile boolean started;
 
@@ -36,11 +36,11 @@ public final class OwnAcceptors implements AutoCloseable {
             ClusterLayout layout,
             NodeProperties node,
             Logs logs,
-            Identities identities,
+            NodeClient client,
             ProcessEnd end,
             AcceptorMetrics metrics) {
         this.layout = layout;
-        this.identities = identities;
+        this.client = client;
         for (Log log : logs.hosted()) {
             int group = log.state().group();
             Path directory = node.dataDir().resolve("acceptors").resolve("group-" + group);
@@ -71,10 +71,10 @@ public final class OwnAcceptors implements AutoCloseable {
         Map<String, CompletableFuture<Optional<IdentityForm>>> told = new HashMap<>();
         List<OwnAcceptor> without =
                 all().stream().filter(acceptor -> !acceptor.isFounded()).toList();
-        without.forEach(acceptor -> others(acceptor).forEach(url -> told.computeIfAbsent(url, identities::of)));
+        without.forEach(acceptor -> others(acceptor).forEach(url -> told.computeIfAbsent(url, client::identity)));
         for (OwnAcceptor acceptor : without) {
             others(acceptor).stream()
-                    .flatMap(url -> told.computeIfAbsent(url, identities::of).join().stream())
+                    .flatMap(url -> told.computeIfAbsent(url, client::identity).join().stream())
                     .flatMap(other -> other.known(acceptor.group(), acceptor.replica()).stream())
                     .findFirst()
                     .ifPresent(acceptor::refuse);

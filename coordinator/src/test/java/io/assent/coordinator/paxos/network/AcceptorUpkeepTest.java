@@ -68,7 +68,7 @@ class AcceptorUpkeepTest {
                 new ClusterLayout(node, cluster),
                 node,
                 () -> List.of(log),
-                new Identities(client),
+                client,
                 (reason, cause) -> {
                     throw new AssertionError(reason, cause);
                 },

@@ -228,13 +228,12 @@ class AcceptorWireTest {
     }
 
     @Test
-    void identities() {
+    void client() {
         answer = "{'node':'n2','groups':[{'group':3,'replica':'n2~1','incarnation':'00000000000000ab',"
                 + "'holders':['n1','n2'],'known':[{'replica':'n1','incarnation':'00000000000000cd'}]},"
                 + "{'group':4,'replica':null,'incarnation':'00000000000000ef','holders':null,'known':null}]}";
-        Identities identities = new Identities(client);
 
-        IdentityForm told = identities.of(url()).join().orElseThrow();
+        IdentityForm told = client.identity(url()).join().orElseThrow();
 
         assertThat(path).isEqualTo("/v1/acceptor");
         assertThat(told.acceptorOf(3)).contains(new AcceptorId("n2~1", 0xab));
@@ -242,6 +241,6 @@ class AcceptorWireTest {
         assertThat(told.acceptorOf(5)).isEmpty();
         assertThat(told.known(3, "n1")).contains(new AcceptorId("n1", 0xcd));
         assertThat(told.known(3, "n2")).isEmpty();
-        assertThat(identities.holders(url()).join()).isEqualTo(Map.of(3, List.of("n1", "n2")));
+        assertThat(client.holders(url()).join()).isEqualTo(Map.of(3, List.of("n1", "n2")));
     }
 }
