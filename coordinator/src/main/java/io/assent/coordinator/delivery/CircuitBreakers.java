@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The gates to endpoints, one for each URL in use: a bulkhead and a circuit breaker, named by the URL in their
- * registries, where metrics find them. Two lanes share a gate when one has the other's endpoint as its fallback.
+ * The circuits to endpoints, one for each URL in use: a bulkhead and a circuit breaker, named by the URL in their
+ * registries, where metrics find them. Two lanes share a circuit when one has the other's endpoint as its fallback.
  */
 final class CircuitBreakers {
 
@@ -29,7 +29,7 @@ final class CircuitBreakers {
     private final CircuitBreakerRegistry breakers;
     private final BulkheadConfig permits;
     private final CircuitBreakerConfig breaking;
-    private final Map<String, Gate> gates = new HashMap<>();
+    private final Map<String, Circuit> circuits = new HashMap<>();
 
     CircuitBreakers(BulkheadRegistry bulkheads, CircuitBreakerRegistry breakers, int requestsPerEndpoint) {
         this.bulkheads = bulkheads;
@@ -47,33 +47,33 @@ final class CircuitBreakers {
                 .build();
     }
 
-    /** The gate of an endpoint; every user gives it back with {@link #release}. */
-    synchronized Gate acquire(String endpoint) {
-        Gate gate = gates.computeIfAbsent(
+    /** The circuit of an endpoint; every user gives it back with {@link #release}. */
+    synchronized Circuit acquire(String endpoint) {
+        Circuit circuit = circuits.computeIfAbsent(
                 endpoint,
-                name -> new Gate(name, bulkheads.bulkhead(name, permits), breakers.circuitBreaker(name, breaking)));
-        gate.users++;
-        return gate;
+                name -> new Circuit(name, bulkheads.bulkhead(name, permits), breakers.circuitBreaker(name, breaking)));
+        circuit.users++;
+        return circuit;
     }
 
-    /** Gives a gate back; with its last user it leaves the registries, and its metrics end. */
-    synchronized void release(Gate gate) {
-        gate.users--;
-        if (gate.users == 0) {
-            gates.remove(gate.name);
-            bulkheads.remove(gate.name);
-            breakers.remove(gate.name);
+    /** Gives a circuit back; with its last user it leaves the registries, and its metrics end. */
+    synchronized void release(Circuit circuit) {
+        circuit.users--;
+        if (circuit.users == 0) {
+            circuits.remove(circuit.name);
+            bulkheads.remove(circuit.name);
+            breakers.remove(circuit.name);
         }
     }
 
     /** The way to one endpoint. Safe for use by several threads. */
-    static final class Gate {
+    static final class Circuit {
         private final String name;
         private final Bulkhead bulkhead;
         private final CircuitBreaker breaker;
         private int users;
 
-        Gate(String name, Bulkhead bulkhead, CircuitBreaker breaker) {
+        Circuit(String name, Bulkhead bulkhead, CircuitBreaker breaker) {
             this.name = name;
             this.bulkhead = bulkhead;
             this.breaker = breaker;
@@ -82,7 +82,7 @@ final class CircuitBreakers {
         /**
          * Asks to send a request.
          *
-         * @return 0 when it may be sent, and {@link #leave} or {@link #turnBack} must follow; else after how many
+         * @return 0 when it may be sent, and {@link #leave} or {@link #cancel} must follow; else after how many
          *     milliseconds it makes sense to ask again
          */
         long enter() {
@@ -112,7 +112,7 @@ final class CircuitBreakers {
         }
 
         /** Tells that nothing was learned about the endpoint. */
-        void turnBack() {
+        void cancel() {
             bulkhead.releasePermission();
             breaker.releasePermission();
         }

@@ -42,8 +42,7 @@ class DeliveryConfiguration {
     }
 
     @Bean
-    CircuitBreakers deliveryGates(
-            DeliveryProperties settings, BulkheadRegistry bulkheads, CircuitBreakerRegistry breakers) {
+    CircuitBreakers circuits(DeliveryProperties settings, BulkheadRegistry bulkheads, CircuitBreakerRegistry breakers) {
         return new CircuitBreakers(bulkheads, breakers, settings.requestsPerEndpoint());
     }
 
@@ -52,7 +51,7 @@ class DeliveryConfiguration {
     Lanes lanes(
             DeliveryProperties settings,
             HorizonSource horizons,
-            CircuitBreakers gates,
+            CircuitBreakers circuits,
             MeterRegistry meters,
             SteadyClock clock) {
         ExecutorService executor = executor(settings);
@@ -60,7 +59,7 @@ class DeliveryConfiguration {
         return new Lanes(new LaneContext(
                 settings,
                 new ParticipantClient(settings, endpoints, credentials, executor, timer, tls(settings)),
-                gates,
+                circuits,
                 horizons,
                 new DeliveryMetrics(meters),
                 executor,

@@ -48,7 +48,7 @@ final class Lane {
     private final LaneContext context;
     private final Backlog backlog;
     private final Routes routes;
-    private final Set<Flight> flights = new HashSet<>();
+    private final Set<Exchange> exchanges = new HashSet<>();
     private final Set<Listener> behind = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean pumping;
     private boolean closed;
@@ -58,13 +58,13 @@ final class Lane {
     private long awakensAt;
 
     /** A request that is under way; each is another one, whatever it carries. */
-    private static final class Flight {
+    private static final class Exchange {
         private final Route route;
         private final List<Pending> load;
         private final boolean withHorizons;
         private final long startedAt;
 
-        Flight(Route route, List<Pending> load, boolean withHorizons, long startedAt) {
+        Exchange(Route route, List<Pending> load, boolean withHorizons, long startedAt) {
             this.route = route;
             this.load = load;
             this.withHorizons = withHorizons;
@@ -80,7 +80,7 @@ final class Lane {
         this.endpoint = endpoint;
         this.context = context;
         backlog = new Backlog(context.settings());
-        routes = new Routes(endpoint, context.settings(), context.gates(), context.random());
+        routes = new Routes(endpoint, context);
         idleSince = context.clock().getAsLong();
     }
 
@@ -120,7 +120,7 @@ final class Lane {
     void withdraw(Listener listener) {
         synchronized (this) {
             backlog.withdraw(listener);
-            flights.forEach(flight -> flight.load.forEach(pending -> Backlog.withdraw(pending, listener)));
+            exchanges.forEach(exchange -> exchange.load.forEach(pending -> Backlog.withdraw(pending, listener)));
             behind.remove(listener);
         }
         startPump();
@@ -138,10 +138,10 @@ final class Lane {
      *     ABORTs too
      */
     synchronized boolean retire(boolean inNeed) {
-        boolean unused = backlog.isEmpty() && flights.isEmpty() && behind.isEmpty();
+        boolean unused = backlog.isEmpty() && exchanges.isEmpty() && behind.isEmpty();
         boolean rested = now() - idleSince >= context.settings().laneIdle().toMillis();
         boolean spared = unused && (inNeed || rested) || inNeed && behind.isEmpty() && backlog.hasOnlyAborts();
-        if (spared && !pumping && flights.isEmpty()) {
+        if (spared && !pumping && exchanges.isEmpty()) {
             close();
         }
         return closed;
@@ -172,31 +172,31 @@ final class Lane {
 
     /** Sends whatever may be sent now. */
     private void pump() {
-        for (Flight flight = nextFlight(); flight != null; flight = nextFlight()) {
-            send(flight);
+        for (Exchange exchange = nextExchange(); exchange != null; exchange = nextExchange()) {
+            send(exchange);
         }
         tellOfRoom();
     }
 
-    private synchronized @Nullable Flight nextFlight() {
+    private synchronized @Nullable Exchange nextExchange() {
         long now = now();
         backlog.awaken(now);
-        Flight flight = closed || isCollecting(now) ? null : load(now);
-        if (flight == null) {
+        Exchange exchange = closed || isCollecting(now) ? null : load(now);
+        if (exchange == null) {
             pumping = false;
             planAwakening(now);
         } else {
-            flights.add(flight);
+            exchanges.add(exchange);
             collectsUntil = now + COLLECTING_MILLIS;
         }
-        return flight;
+        return exchange;
     }
 
     private boolean isCollecting(long now) {
-        return !flights.isEmpty() && now < collectsUntil;
+        return !exchanges.isEmpty() && now < collectsUntil;
     }
 
-    private @Nullable Flight load(long now) {
+    private @Nullable Exchange load(long now) {
         while (backlog.isReady()) {
             Routes.Choice choice = routes.choose(backlog, now);
             if (choice == null) {
@@ -205,48 +205,48 @@ final class Lane {
             Route route = choice.route();
             List<Pending> load = backlog.take(route.batchLimit(), context.batchBytes(), choice.wanted(), now);
             if (!load.isEmpty()) {
-                return new Flight(route, load, route.areHorizonsDue(now), now);
+                return new Exchange(route, load, route.areHorizonsDue(now), now);
             }
             route.unopen();
         }
         return null;
     }
 
-    private void send(Flight flight) {
-        Future<?> unused = request(flight)
-                .thenAccept(answer -> arrived(flight, answer))
+    private void send(Exchange exchange) {
+        Future<?> unused = request(exchange)
+                .thenAccept(answer -> arrived(exchange, answer))
                 .whenComplete((nothing, error) -> {
                     if (error != null) {
-                        log.error("An answer could not be worked on: endpoint={}", flight.route.url(), error);
+                        log.error("An answer could not be worked on: endpoint={}", exchange.route.url(), error);
                     }
                 });
     }
 
-    private CompletableFuture<DeliveryResult> request(Flight flight) {
+    private CompletableFuture<DeliveryResult> request(Exchange exchange) {
         try {
-            List<String> horizons = flight.withHorizons ? context.horizons().current() : List.of();
-            return context.client().send(flight.route.url(), flight.messages(), horizons, now());
+            List<String> horizons = exchange.withHorizons ? context.horizons().current() : List.of();
+            return context.client().send(exchange.route.url(), exchange.messages(), horizons, now());
         } catch (RejectedExecutionException e) {
             return CompletableFuture.completedFuture(
                     DeliveryResult.failed(DeliveryResult.Result.LOST, "was not called: this coordinator is stopping"));
         } catch (RuntimeException e) {
-            log.error("A request could not be made: endpoint={}", flight.route.url(), e);
+            log.error("A request could not be made: endpoint={}", exchange.route.url(), e);
             return CompletableFuture.completedFuture(DeliveryResult.failed(
                     DeliveryResult.Result.LOST, "was not called; the log of this coordinator tells why"));
         }
     }
 
-    private void arrived(Flight flight, DeliveryResult answer) {
+    private void arrived(Exchange exchange, DeliveryResult answer) {
         Map<Branch, Reply> replies = new HashMap<>();
         answer.replies().forEach(reply -> replies.putIfAbsent(new Branch(reply.transaction(), reply.branch()), reply));
         List<Runnable> news = new ArrayList<>();
         long now = now();
         synchronized (this) {
-            flights.remove(flight);
-            boolean counts =
-                    flight.route.returned(answer, flight.load.size(), flight.withHorizons, flight.startedAt, now);
-            for (Pending pending : flight.load) {
-                Runnable told = settle(flight.route, pending, answer, replies.get(pending.branch()), now);
+            exchanges.remove(exchange);
+            boolean counts = exchange.route.returned(
+                    answer, exchange.load.size(), exchange.withHorizons, exchange.startedAt, now);
+            for (Pending pending : exchange.load) {
+                Runnable told = settle(exchange.route, pending, answer, replies.get(pending.branch()), now);
                 if (counts && !pending.isWithdrawn()) {
                     news.add(told);
                 }
@@ -254,7 +254,10 @@ final class Lane {
             idleSince = now;
         }
         context.metrics()
-                .count(flight.load.stream().map(Pending::outbound).toList(), answer.result(), now - flight.startedAt);
+                .count(
+                        exchange.load.stream().map(Pending::outbound).toList(),
+                        answer.result(),
+                        now - exchange.startedAt);
         news.forEach(Lane::tell);
         startPump();
     }
@@ -309,8 +312,8 @@ final class Lane {
         if (failing.failures() > 0) {
             return told(failing, failing.error(), failing.failures());
         }
-        return flights.stream()
-                .map(flight -> now() - flight.startedAt)
+        return exchanges.stream()
+                .map(exchange -> now() - exchange.startedAt)
                 .filter(waited -> waited >= SLOW_MILLIS)
                 .max(Long::compare)
                 .map(waited ->
@@ -326,7 +329,7 @@ final class Lane {
                 backlog.waiting(),
                 main.failures() > 0,
                 obstacle(),
-                main.gate().state());
+                main.circuit().state());
     }
 
     private void tellOfRoom() {

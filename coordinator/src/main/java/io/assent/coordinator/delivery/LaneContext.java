@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator;
 record LaneContext(
         DeliveryProperties settings,
         ParticipantClient client,
-        CircuitBreakers gates,
+        CircuitBreakers circuits,
         HorizonSource horizons,
         DeliveryMetrics metrics,
         ExecutorService executor,

@@ -24,7 +24,7 @@ final class Route {
     private static final int LAST_STEP = 64;
 
     private final String url;
-    private final CircuitBreakers.Gate gate;
+    private final CircuitBreakers.Circuit circuit;
     private final DeliveryProperties settings;
     private final IntervalFunction retries;
     private final RandomGenerator random;
@@ -39,14 +39,14 @@ final class Route {
     private long failedAt;
     /** When to try again after the last failure; valid while there are failures. */
     private long retryAt;
-    /** Until when the gate need not be asked. */
+    /** Until when the circuit need not be asked. */
     private long shutUntil = Long.MIN_VALUE;
     /** From when on the horizons are due again. */
     private long horizonsDue = Long.MIN_VALUE;
 
-    Route(String url, CircuitBreakers.Gate gate, DeliveryProperties settings, RandomGenerator random) {
+    Route(String url, CircuitBreakers.Circuit circuit, DeliveryProperties settings, RandomGenerator random) {
         this.url = url;
-        this.gate = gate;
+        this.circuit = circuit;
         this.settings = settings;
         this.random = random;
         retries = IntervalFunction.ofExponentialBackoff(settings.retryDelay(), 2, settings.retryMaxDelay());
@@ -57,8 +57,8 @@ final class Route {
         return url;
     }
 
-    CircuitBreakers.Gate gate() {
-        return gate;
+    CircuitBreakers.Circuit circuit() {
+        return circuit;
     }
 
     /** How many times in a row it has failed. */
@@ -99,7 +99,7 @@ final class Route {
         if (underWay >= atOnce || now < opensAt(prepareWaits)) {
             return false;
         }
-        long wait = gate.enter();
+        long wait = circuit.enter();
         if (wait > 0) {
             shutUntil = now + wait;
             return false;
@@ -111,7 +111,7 @@ final class Route {
     /** Takes back an opening that is not used. */
     void unopen() {
         underWay--;
-        gate.turnBack();
+        circuit.cancel();
     }
 
     /**
@@ -135,9 +135,9 @@ final class Route {
         shutUntil = Long.MIN_VALUE;
         boolean splits = answer.result() == Result.TOO_LARGE && messages > 1;
         if (splits || answer.result() == Result.FORBIDDEN) {
-            gate.turnBack();
+            circuit.cancel();
         } else {
-            gate.leave(answer, now - startedAt);
+            circuit.leave(answer, now - startedAt);
         }
         if (answer.isOk()) {
             succeeded(withHorizons, now);

@@ -4,7 +4,6 @@ import io.assent.coordinator.delivery.Backlog.Pending;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +15,7 @@ final class Routes {
     /** An endpoint has one fallback as a rule; more than these few at once wait for each other. */
     private static final int MAX_FALLBACKS = 4;
 
-    private final DeliveryProperties settings;
-    private final CircuitBreakers breakers;
-    private final RandomGenerator random;
+    private final LaneContext context;
     private final Route main;
     private final Map<String, Route> fallbacks = new HashMap<>();
 
@@ -29,10 +26,8 @@ final class Routes {
      */
     record Choice(Route route, Predicate<Pending> wanted) {}
 
-    Routes(String endpoint, DeliveryProperties settings, CircuitBreakers breakers, RandomGenerator random) {
-        this.settings = settings;
-        this.breakers = breakers;
-        this.random = random;
+    Routes(String endpoint, LaneContext context) {
+        this.context = context;
         main = route(endpoint);
     }
 
@@ -42,7 +37,7 @@ final class Routes {
     }
 
     private Route route(String url) {
-        return new Route(url, breakers.acquire(url), settings, random);
+        return new Route(url, context.circuits().acquire(url), context.settings(), context.random());
     }
 
     /** Opens a route for some of the waiting messages, or returns null when none can be opened now. */
@@ -85,7 +80,7 @@ final class Routes {
                 return null;
             }
             fallbacks.remove(spare.url());
-            breakers.release(spare.gate());
+            context.circuits().release(spare.circuit());
         }
         Route route = route(url);
         fallbacks.put(url, route);
@@ -110,8 +105,8 @@ final class Routes {
     }
 
     void close() {
-        breakers.release(main.gate());
-        fallbacks.values().forEach(route -> breakers.release(route.gate()));
+        context.circuits().release(main.circuit());
+        fallbacks.values().forEach(route -> context.circuits().release(route.circuit()));
         fallbacks.clear();
     }
 }

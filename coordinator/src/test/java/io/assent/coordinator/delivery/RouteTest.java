@@ -19,7 +19,7 @@ class RouteTest {
     private static final String URL = "http://127.0.0.1:1/";
 
     private final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
-    private final CircuitBreakers gates = new CircuitBreakers(BulkheadRegistry.ofDefaults(), breakers, 4);
+    private final CircuitBreakers circuits = new CircuitBreakers(BulkheadRegistry.ofDefaults(), breakers, 4);
 
     /** Nothing is taken off the delays. */
     private final RandomGenerator still = new Random() {
@@ -29,7 +29,7 @@ class RouteTest {
         }
     };
 
-    private final Route route = new Route(URL, gates.acquire(URL), Station.settings(), still);
+    private final Route route = new Route(URL, circuits.acquire(URL), Station.settings(), still);
 
     private void fail(Result result, int messages, long now) {
         assertThat(route.open(now, false)).isTrue();
@@ -60,7 +60,7 @@ class RouteTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void delaysAreSpreadOverTheirLastQuarter(long seed) {
-        Route spread = new Route(URL, gates.acquire(URL), Station.settings(), new Random(seed));
+        Route spread = new Route(URL, circuits.acquire(URL), Station.settings(), new Random(seed));
         long now = 0;
         for (int i = 1; i <= 20; i++) {
             assertThat(spread.open(now, false)).isTrue();
@@ -165,7 +165,7 @@ class RouteTest {
 
     @Test
     void aPermitThatAnotherLaneHoldsIsAskedForAgainSoon() {
-        Route other = new Route(URL, gates.acquire(URL), Station.settings(), still);
+        Route other = new Route(URL, circuits.acquire(URL), Station.settings(), still);
         for (int i = 0; i < 4; i++) {
             assertThat(other.open(0, false)).isTrue();
         }

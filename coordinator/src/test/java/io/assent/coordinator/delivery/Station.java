@@ -43,7 +43,7 @@ final class Station implements AutoCloseable {
         lanes = configuration.lanes(
                 properties,
                 () -> List.copyOf(horizons),
-                configuration.deliveryGates(properties, bulkheads, breakers),
+                configuration.circuits(properties, bulkheads, breakers),
                 meters,
                 clock);
     }

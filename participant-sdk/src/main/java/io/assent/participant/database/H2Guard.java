@@ -71,14 +71,14 @@ final class H2Guard implements DatabaseGuard {
                 (proxy, method, args) -> alone(() -> JdbcProxies.pass(resource, method, args)));
     }
 
-    private Statement statement(Connection target, Connection face, String prepared, Method method, Object[] args)
+    private Statement statement(Connection target, Connection proxy, String prepared, Method method, Object[] args)
             throws Throwable {
         Statement statement = (Statement) Objects.requireNonNull(JdbcProxies.pass(target, method, args));
         return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
-                (proxy, called, with) -> switch (called.getName()) {
-                    case "getConnection" -> face;
+                (self, called, with) -> switch (called.getName()) {
+                    case "getConnection" -> proxy;
                     case "execute", "executeUpdate", "executeLargeUpdate", "executeQuery" -> {
                         String sql = with != null && with[0] instanceof String named ? named : prepared;
                         yield isRead(sql)

@@ -26,7 +26,7 @@ final class BranchConnection {
             "\\s*(USE|SET\\s+((SESSION|LOCAL)\\s+)?(SCHEMA|CATALOG|SEARCH_PATH))\\b", Pattern.CASE_INSENSITIVE);
 
     private final Connection target;
-    private final Connection face;
+    private final Connection proxy;
     private volatile @Nullable Statement running;
     private volatile @Nullable String trouble;
     private volatile boolean cancelled;
@@ -38,18 +38,18 @@ final class BranchConnection {
 
     BranchConnection(Connection target) {
         this.target = target;
-        this.face = JdbcProxies.of(Connection.class, target, this::onConnection);
+        this.proxy = JdbcProxies.of(Connection.class, target, this::onConnection);
     }
 
     /** What the application works with. */
-    Connection face() {
-        return face;
+    Connection proxy() {
+        return proxy;
     }
 
     /** Whether this connection, perhaps inside of wrappers, is the one of this unit. */
     boolean isBehind(Connection connection) {
         try {
-            return connection == face
+            return connection == proxy
                     || connection.isWrapperFor(BranchConnection.class)
                             && connection.unwrap(BranchConnection.class) == this;
         } catch (SQLException e) {
@@ -103,7 +103,7 @@ final class BranchConnection {
         }
     }
 
-    private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+    private @Nullable Object onConnection(Object self, Method method, Object @Nullable [] args) throws Throwable {
         return switch (method.getName()) {
             case "isClosed" -> over;
             case "getAutoCommit" -> false;
@@ -136,7 +136,7 @@ final class BranchConnection {
                 ? JdbcProxies.of(
                         method.getReturnType().asSubclass(Statement.class),
                         statement,
-                        (proxy, called, with) -> onStatement(statement, args, called, with))
+                        (self, called, with) -> onStatement(statement, args, called, with))
                 : result;
     }
 
@@ -154,7 +154,7 @@ final class BranchConnection {
             Statement statement, Object @Nullable [] prepared, Method method, Object @Nullable [] args)
             throws Throwable {
         if ("getConnection".equals(method.getName())) {
-            return face;
+            return proxy;
         }
         if (!method.getName().startsWith("execute")) {
             return call(statement, method, args);

@@ -32,7 +32,7 @@ final class OutsideConnection {
                 Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
     }
 
-    private @Nullable Object onConnection(Object face, Method method, Object @Nullable [] args) throws Throwable {
+    private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
         if ("close".equals(method.getName())) {
             session.leave();
         }
@@ -44,8 +44,8 @@ final class OutsideConnection {
         return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
-                (proxy, called, with) -> "getConnection".equals(called.getName())
-                        ? face
+                (self, called, with) -> "getConnection".equals(called.getName())
+                        ? proxy
                         : onStatement(statement, prepared, called, with));
     }
 

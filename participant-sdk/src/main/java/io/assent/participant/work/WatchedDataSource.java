@@ -144,7 +144,7 @@ final class WatchedDataSource extends DelegatingDataSource implements BranchData
         }
         UnitOfWork unit = units.active().orElse(null);
         if (unit != null && branched) {
-            return unit.connection().face();
+            return unit.connection().proxy();
         }
         if (unit != null && !units.isSetApart()) {
             throw outsideWork.ofOtherDatabase(name);

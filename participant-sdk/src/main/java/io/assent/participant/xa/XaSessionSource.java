@@ -8,7 +8,7 @@ import javax.sql.XAConnection;
 import javax.sql.XADataSource;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** Opens XA connections for a pool that knows only JDBC: each connection is the face of an {@link XaSession}. */
+/** Opens XA connections for a pool that knows only JDBC: each connection is the proxy of an {@link XaSession}. */
 final class XaSessionSource extends AbstractDataSource {
 
     private final XADataSource xaDataSource;
