@@ -5,15 +5,13 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +24,10 @@ public final class DatabaseLedger implements Ledger {
 
     private static final String PARTICIPANT = "participant";
     private static final String INCARNATION = "incarnation:";
+    private static final String HORIZON = "horizon:";
+    private static final String SELECT = "SELECT meta_value FROM assent_meta WHERE meta_key = ?";
+    private static final String INSERT = "INSERT INTO assent_meta (meta_key, meta_value) VALUES (?, ?)";
+    private static final String RAISE = "UPDATE assent_meta SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
     private static final Pattern ID_TEXT = Pattern.compile("[0-9a-v]{" + TransactionId.TEXT_LENGTH + "}");
 
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseLedger.class);
@@ -49,12 +51,11 @@ public final class DatabaseLedger implements Ledger {
      * @throws StartupRefusedException when the database belongs to another participant
      */
     public void open() throws SQLException {
-        transactions.run(connection -> {
-            read(connection);
-            return null;
-        });
+        incarnations.addAll(all(INCARNATION));
+        all(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
         put(PARTICIPANT, participant);
-        String bound = transactions.run(connection -> get(connection, PARTICIPANT));
+        String bound = transactions.run(
+                connection -> Sql.text(connection, SELECT, PARTICIPANT).orElse(""));
         if (!participant.equals(bound)) {
             throw new StartupRefusedException(
                     "The database belongs to the participant \"" + bound + "\", not to \"" + participant
@@ -63,19 +64,19 @@ public final class DatabaseLedger implements Ledger {
         }
     }
 
-    private void read(Connection connection) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("SELECT meta_key, meta_value FROM assent_meta");
-                ResultSet rows = select.executeQuery()) {
-            while (rows.next()) {
-                String key = rows.getString(1);
-                if (key.startsWith(INCARNATION)) {
-                    incarnations.add(rows.getString(2));
-                } else if (StoredHorizons.isKey(key)) {
-                    String horizon = rows.getString(2);
-                    horizons.put(incarnationOf(horizon), horizon);
-                }
-            }
-        }
+    private List<String> all(String kind) throws SQLException {
+        String query = "SELECT meta_value FROM assent_meta WHERE meta_key LIKE ?";
+        return transactions.run(connection -> Sql.column(connection, 0, query, kind + "%"));
+    }
+
+    /**
+     * Whether the transaction is at or below a horizon that this connection sees, whichever instance stored it. A
+     * horizon is stored before the rows at or below it are deleted.
+     */
+    static boolean isBelowHorizon(Connection connection, TransactionId transaction) throws SQLException {
+        String key = HORIZON + transaction.incarnationText();
+        return Sql.text(connection, SELECT + " AND meta_value >= ?", key, transaction.toString())
+                .isPresent();
     }
 
     @Override
@@ -115,7 +116,9 @@ public final class DatabaseLedger implements Ledger {
             return false;
         }
         try {
-            raise(StoredHorizons.keyOf(incarnation), horizon);
+            String key = HORIZON + incarnation;
+            put(key, horizon);
+            transactions.run(connection -> Sql.execute(connection, RAISE, horizon, key, horizon));
         } catch (SQLException e) {
             LOG.warn("A horizon could not be noted: horizon={}", horizon, e);
             return false;
@@ -128,50 +131,14 @@ public final class DatabaseLedger implements Ledger {
         return id.substring(0, TransactionId.INCARNATION_TEXT_LENGTH);
     }
 
-    private void raise(String key, String value) throws SQLException {
-        put(key, value);
-        transactions.run(connection -> {
-            try (PreparedStatement update = connection.prepareStatement(
-                    "UPDATE assent_meta SET meta_value = ? WHERE meta_key = ? AND meta_value < ?")) {
-                update.setString(1, value);
-                update.setString(2, key);
-                update.setString(3, value);
-                return update.executeUpdate();
-            }
-        });
-    }
-
     /** Inserts the pair unless the key is there. */
     private void put(String key, String value) throws SQLException {
         try {
-            transactions.run(connection -> {
-                if (get(connection, key) == null) {
-                    insert(connection, key, value);
-                }
-                return null;
-            });
+            transactions.run(connection ->
+                    Sql.text(connection, SELECT, key).isPresent() ? 0 : Sql.execute(connection, INSERT, key, value));
         } catch (SQLException e) {
             if (!dialect.isDuplicateKey(e)) {
                 throw e;
-            }
-        }
-    }
-
-    private static void insert(Connection connection, String key, String value) throws SQLException {
-        try (PreparedStatement insert =
-                connection.prepareStatement("INSERT INTO assent_meta (meta_key, meta_value) VALUES (?, ?)")) {
-            insert.setString(1, key);
-            insert.setString(2, value);
-            insert.executeUpdate();
-        }
-    }
-
-    private static @Nullable String get(Connection connection, String key) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT meta_value FROM assent_meta WHERE meta_key = ?")) {
-            select.setString(1, key);
-            try (ResultSet rows = select.executeQuery()) {
-                return rows.next() ? rows.getString(1) : null;
             }
         }
     }

@@ -6,13 +6,11 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
 import io.assent.protocol.participant.BranchEvent.TombstoneResult;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,7 +95,7 @@ public class FactStore {
      */
     private boolean isBelowHorizonOnceInserted(Connection connection, TransactionId transaction) throws SQLException {
         return dialect.seesLatest(connection.getTransactionIsolation())
-                ? StoredHorizons.cover(connection, transaction)
+                ? DatabaseLedger.isBelowHorizon(connection, transaction)
                 : isForgotten(transaction);
     }
 
@@ -137,7 +135,7 @@ public class FactStore {
     private TombstoneResult insertTombstone(Connection connection, TransactionId transaction) throws SQLException {
         try {
             insert(connection, transaction, "A");
-            if (StoredHorizons.cover(connection, transaction)) {
+            if (DatabaseLedger.isBelowHorizon(connection, transaction)) {
                 connection.rollback();
                 return TombstoneResult.UNKNOWN;
             }
@@ -181,15 +179,9 @@ public class FactStore {
     /** It was written before, perhaps without members, which a look-up does not tell. */
     private boolean completeKnown(TransactionId transaction, String members) {
         try {
-            return transactions.run(connection -> {
-                try (PreparedStatement update = connection.prepareStatement(COMPLETE_KNOWN)) {
-                    update.setString(1, members);
-                    update.setString(2, transaction.toString());
-                    update.setString(3, participant);
-                    update.executeUpdate();
-                }
-                return true;
-            });
+            transactions.run(connection ->
+                    Sql.execute(connection, COMPLETE_KNOWN, members, transaction.toString(), participant));
+            return true;
         } catch (SQLException e) {
             warn("Members could not be added to a decision", transaction, e);
             return false;
@@ -202,15 +194,8 @@ public class FactStore {
      * @throws SQLException when it cannot be read now
      */
     public Optional<List<Member>> known(TransactionId transaction) throws SQLException {
-        return transactions.read(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(SELECT_KNOWN)) {
-                select.setString(1, transaction.toString());
-                select.setString(2, participant);
-                try (ResultSet rows = select.executeQuery()) {
-                    return rows.next() ? Optional.of(KnownMembers.read(rows.getString(1))) : Optional.empty();
-                }
-            }
-        });
+        return transactions.read(connection -> Sql.text(connection, SELECT_KNOWN, transaction.toString(), participant)
+                .map(KnownMembers::read));
     }
 
     /**
@@ -228,7 +213,7 @@ public class FactStore {
      * @throws SQLException when that cannot be read now
      */
     public boolean isForgotten(TransactionId transaction) throws SQLException {
-        return transactions.read(connection -> StoredHorizons.cover(connection, transaction));
+        return transactions.read(connection -> DatabaseLedger.isBelowHorizon(connection, transaction));
     }
 
     /**
@@ -244,48 +229,26 @@ public class FactStore {
         for (String table : TABLES) {
             int some;
             do {
-                some = transactions.run(
-                        connection -> delete(connection, table, some(connection, table, first, horizon)));
+                some = transactions.run(connection -> deleteSome(connection, table, first, horizon));
                 deleted += some;
             } while (some > 0);
         }
         return deleted;
     }
 
-    /** Ids of rows to delete, a limited number. */
-    private List<String> some(Connection connection, String table, String first, String last) throws SQLException {
-        List<String> found = new ArrayList<>();
-        try (PreparedStatement select = connection.prepareStatement("SELECT transaction_id FROM " + table
-                + " WHERE participant = ? AND transaction_id >= ? AND transaction_id <= ?")) {
-            select.setMaxRows(DELETED_AT_ONCE);
-            select.setString(1, participant);
-            select.setString(2, first);
-            select.setString(3, last);
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    found.add(rows.getString(1));
-                }
-            }
-        }
-        return found;
-    }
-
     /**
      * By their keys: when it deletes a range, MariaDB also waits for the first row behind it, which may be that of a branch
      * in doubt.
      */
-    private int delete(Connection connection, String table, List<String> ids) throws SQLException {
+    private int deleteSome(Connection connection, String table, String first, String last) throws SQLException {
+        String own = " FROM " + table + " WHERE participant = ? AND transaction_id ";
+        String select = "SELECT transaction_id" + own + ">= ? AND transaction_id <= ?";
+        List<String> ids = Sql.column(connection, DELETED_AT_ONCE, select, participant, first, last);
         if (ids.isEmpty()) {
             return 0;
         }
-        try (PreparedStatement delete = connection.prepareStatement("DELETE FROM " + table
-                + " WHERE participant = ? AND transaction_id IN (?" + ", ?".repeat(ids.size() - 1) + ")")) {
-            delete.setString(1, participant);
-            for (int i = 0; i < ids.size(); i++) {
-                delete.setString(i + 2, ids.get(i));
-            }
-            return delete.executeUpdate();
-        }
+        String[] values = Stream.concat(Stream.of(participant), ids.stream()).toArray(String[]::new);
+        return Sql.execute(connection, "DELETE" + own + "IN (?" + ", ?".repeat(ids.size() - 1) + ")", values);
     }
 
     private void insert(Connection connection, TransactionId transaction, String fact) throws SQLException {
@@ -293,15 +256,8 @@ public class FactStore {
     }
 
     private Optional<Row> select(Connection connection, TransactionId transaction) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(SELECT)) {
-            select.setString(1, transaction.toString());
-            select.setString(2, participant);
-            try (ResultSet rows = select.executeQuery()) {
-                return rows.next()
-                        ? Optional.of("C".equals(rows.getString(1)) ? Row.COMMITTED : Row.ABORTED)
-                        : Optional.empty();
-            }
-        }
+        return Sql.text(connection, SELECT, transaction.toString(), participant)
+                .map(fact -> "C".equals(fact) ? Row.COMMITTED : Row.ABORTED);
     }
 
     private void warn(String what, TransactionId transaction, SQLException e) {

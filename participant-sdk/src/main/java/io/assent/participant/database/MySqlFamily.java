@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -27,7 +26,7 @@ abstract class MySqlFamily implements Dialect {
 
     /** Refuses a version before this one; drivers of one engine read those of the other wrongly. */
     final void requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
-        String version = Objects.requireNonNullElse(Sql.text(connection, "SELECT VERSION()"), "");
+        String version = Sql.text(connection, "SELECT VERSION()").orElse("");
         if (!isFrom(version, major, minor, patch)) {
             throw new StartupRefusedException(
                     "A branch is not safe in this database: it is of version " + version + ".",

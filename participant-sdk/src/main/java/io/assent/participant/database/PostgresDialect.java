@@ -49,7 +49,8 @@ final class PostgresDialect implements Dialect {
                             + " for each instance of the service and restart the server, or set"
                             + " assent.participant.connections to a smaller number.");
         }
-        acknowledgesEarly = "off".equals(Sql.text(connection, "SHOW synchronous_commit"));
+        acknowledgesEarly =
+                "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
     }
 
     @Override
