@@ -72,15 +72,9 @@ record BankDatabase(
      * @throws DemoException when it has ended, or needs longer
      */
     void awaitUp(Duration atMost) {
-        if (server == null) {
-            return;
+        if (server != null) {
+            server.awaitReady(atMost, this::isUp);
         }
-        Patience.until(server.name() + " is ready", atMost, () -> {
-            if (!server.isAlive()) {
-                throw new DemoException(server.lastWords());
-            }
-            return isUp();
-        });
     }
 
     /** Whether the bank can work with it now. */

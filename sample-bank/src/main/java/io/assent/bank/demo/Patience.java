@@ -1,10 +1,9 @@
 package io.assent.bank.demo;
 
+import io.assent.participant.Deadline;
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.springframework.core.retry.RetryException;
-import org.springframework.core.retry.RetryPolicy;
-import org.springframework.core.retry.RetryTemplate;
 
 /** Waits until something is so. */
 final class Patience {
@@ -12,9 +11,6 @@ final class Patience {
     private static final Duration PAUSE = Duration.ofMillis(300);
 
     private Patience() {}
-
-    /** It is not so yet. */
-    private static final class NotYetException extends RuntimeException {}
 
     /**
      * Waits until the condition holds.
@@ -30,24 +26,13 @@ final class Patience {
 
     /** Waits until the condition holds, but not longer than this; whether it holds. */
     static boolean within(Duration atMost, BooleanSupplier condition) {
-        RetryPolicy policy = RetryPolicy.builder()
-                .includes(NotYetException.class)
-                .maxRetries(Long.MAX_VALUE)
-                .delay(PAUSE)
-                .timeout(atMost)
-                .build();
-        try {
-            return new RetryTemplate(policy).<Boolean>execute(() -> {
-                if (!condition.getAsBoolean()) {
-                    throw new NotYetException();
-                }
-                return true;
-            });
-        } catch (RetryException e) {
-            if (e.getLastException() instanceof DemoException failure) {
-                throw failure;
+        Deadline until = Deadline.in(atMost);
+        while (!condition.getAsBoolean()) {
+            if (until.isOver() || Thread.currentThread().isInterrupted()) {
+                return false;
             }
-            return false;
+            LockSupport.parkNanos(PAUSE.toNanos());
         }
+        return true;
     }
 }

@@ -15,11 +15,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
@@ -62,30 +61,17 @@ final class Questions {
     }
 
     boolean isReady(Server server) {
-        return ask(() -> http.get()
-                        .uri(server.url() + "/actuator/health/readiness")
-                        .<Boolean>exchangeForRequiredValue(
-                                (request, response) -> response.getStatusCode().is2xxSuccessful()))
-                .orElse(false);
+        return get(server, "/actuator/health/readiness", String.class).isPresent();
     }
 
     /** The node that leads the first group, as this coordinator sees it. */
     Optional<String> leader(Server coordinator) {
-        return ask(() -> http.get()
-                        .uri(coordinator.url() + "/v1/cluster")
-                        .retrieve()
-                        .body(ClusterView.class))
-                .flatMap(cluster -> cluster.groups().stream().findFirst())
-                .map(ClusterView.Group::leader);
+        return firstGroup(coordinator).map(ClusterView.Group::leader);
     }
 
     /** What this coordinator is in the first group, by its own words. */
     Optional<String> role(Server coordinator) {
-        return ask(() -> http.get()
-                        .uri(coordinator.url() + "/v1/cluster")
-                        .retrieve()
-                        .body(ClusterView.class))
-                .flatMap(cluster -> cluster.groups().stream().findFirst())
+        return firstGroup(coordinator)
                 .flatMap(group -> group.replicas().stream()
                         .filter(replica -> replica.node().equals(coordinator.name()))
                         .findFirst())
@@ -106,11 +92,7 @@ final class Questions {
     }
 
     private Optional<List<String>> listed(Server bank) {
-        return ask(() -> http.get()
-                        .uri(bank.url() + "/actuator/prepared")
-                        .retrieve()
-                        .body(Prepared.class))
-                .map(Prepared::transactions);
+        return get(bank, "/actuator/prepared", Prepared.class).map(Prepared::transactions);
     }
 
     private record Prepared(List<String> transactions) {}
@@ -124,17 +106,11 @@ final class Questions {
 
     /** The sum of a metric; 0 when the server does not tell. */
     private double sum(Server server, Pattern metric) {
-        String metrics = ask(() -> http.get()
-                        .uri(server.url() + "/actuator/prometheus")
-                        .retrieve()
-                        .body(String.class))
-                .orElse("");
-        double sum = 0;
-        Matcher matcher = metric.matcher(metrics);
-        while (matcher.find()) {
-            sum += Double.parseDouble(matcher.group(1));
-        }
-        return sum;
+        String metrics = get(server, "/actuator/prometheus", String.class).orElse("");
+        return metric.matcher(metrics)
+                .results()
+                .mapToDouble(line -> Double.parseDouble(line.group(1)))
+                .sum();
     }
 
     /**
@@ -144,12 +120,7 @@ final class Questions {
      * @return empty when it does not answer; a view without outcome while it cannot tell
      */
     Optional<TransactionView> transaction(Server coordinator, String id, String consistency) {
-        return ask(() -> http.get()
-                .uri(coordinator.url() + "/v1/transactions/{id}?consistency={level}", id, consistency)
-                .exchange((request, response) -> {
-                    HttpStatusCode status = response.getStatusCode();
-                    return status.is2xxSuccessful() ? response.bodyTo(TransactionView.class) : null;
-                }));
+        return get(coordinator, "/v1/transactions/" + id + "?consistency=" + consistency, TransactionView.class);
     }
 
     /** The outcome of a transaction, if any of the coordinators knows it. */
@@ -188,14 +159,18 @@ final class Questions {
         return (int) sum(coordinator, LOOK_UPS);
     }
 
-    private interface Question<T> {
-        @Nullable
-        T put();
+    private Optional<ClusterView.Group> firstGroup(Server coordinator) {
+        return get(coordinator, "/v1/cluster", ClusterView.class)
+                .flatMap(cluster -> cluster.groups().stream().findFirst());
     }
 
-    private static <T> Optional<T> ask(Question<T> question) {
+    private <T> Optional<T> get(Server server, String path, Class<T> type) {
+        return ask(() -> http.get().uri(server.url() + path).retrieve().body(type));
+    }
+
+    private static <T> Optional<T> ask(Supplier<@Nullable T> question) {
         try {
-            return Optional.ofNullable(question.put());
+            return Optional.ofNullable(question.get());
         } catch (RestClientException e) {
             return Optional.empty();
         }

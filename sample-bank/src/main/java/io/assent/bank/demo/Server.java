@@ -8,10 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** One server as a process of its own, which can be killed and started again. */
@@ -102,6 +104,16 @@ final class Server {
 
     synchronized boolean isAlive() {
         return process != null && process.isAlive();
+    }
+
+    /** Waits until it answers, and not at all once it has ended. */
+    void awaitReady(Duration atMost, BooleanSupplier answers) {
+        Patience.until(name + " is ready", atMost, () -> {
+            if (!isAlive()) {
+                throw new DemoException(lastWords());
+            }
+            return answers.getAsBoolean();
+        });
     }
 
     /** The id of the process that was started last. */

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -60,7 +61,7 @@ final class Story {
         start();
         Traffic traffic = new Traffic(town, List.of(protocol));
         traffic.start();
-        Patience.until("the first 50 transfers", Duration.ofSeconds(60), () -> traffic.committed() >= 50);
+        await("the first 50 transfers", () -> traffic.committed() >= 50);
         narrator.say(traffic.committed() + " transfers are committed, 8 clients go on in both directions");
         killLeader(traffic);
         switch (protocol) {
@@ -118,12 +119,7 @@ final class Story {
 
     private void awaitReady(List<Server> servers) {
         for (Server server : servers) {
-            Patience.until(server.name() + " is ready", START, () -> {
-                if (!server.isAlive()) {
-                    throw new DemoException(server.lastWords());
-                }
-                return questions.isReady(server);
-            });
+            server.awaitReady(START, () -> questions.isReady(server));
             narrator.say(server.name() + " is ready at " + server.url());
         }
     }
@@ -154,11 +150,10 @@ final class Story {
     private void killLeader(Traffic traffic) {
         narrator.chapter("kill -9 of the leading coordinator, in the middle of commits");
         Server leader = leader();
-        leader.kill();
-        met("the leader " + leader.name() + " is killed", InFlight.atSurvivors(questions, town, List.of()));
+        kill(leader, "the leader " + leader.name() + " is killed");
         long killed = System.nanoTime();
         int before = traffic.committed();
-        Patience.until("transfers commit again", Duration.ofSeconds(60), () -> traffic.committed() > before + 8);
+        await("transfers commit again", () -> traffic.committed() > before + 8);
         narrator.say("transfers commit again, "
                 + Duration.ofNanos(System.nanoTime() - killed).toMillis() + " ms after the kill; " + leader().name()
                 + " leads now");
@@ -171,18 +166,14 @@ final class Story {
         Server victim = town.bankA();
         String transaction =
                 own.make(List.of(own.debit(victim, "5.00", true), own.credit(town.bankB(), "5.00", true), id -> {
-                    victim.kill();
-                    met(
-                            victim.name() + " is killed, its vote YES is given",
-                            InFlight.atSurvivors(questions, town, List.of(id)));
+                    kill(victim, victim.name() + " is killed, its vote YES is given", id);
                     victim.start();
                 }));
         narrator.say(
                 "transaction " + transaction + " is committed all the same; " + victim.name() + " is on its way up");
         awaitReady(List.of(victim));
-        Patience.until(
+        await(
                 victim.name() + " has learned the outcome",
-                Duration.ofSeconds(60),
                 () -> questions
                         .transaction(leader(), transaction, "linearizable")
                         .filter(view -> "COMMITTED".equals(view.state()))
@@ -194,16 +185,14 @@ final class Story {
     private void killBankInTheMiddle(Traffic traffic) {
         narrator.chapter("kill -9 of a bank in the middle of votes and outcomes");
         Server victim = town.bankA();
-        Patience.until(
+        await(
                 victim.name() + " has voted somewhere",
-                Duration.ofSeconds(60),
                 () -> !questions.prepared(victim).isEmpty());
-        victim.kill();
-        met(victim.name() + " is killed", InFlight.atSurvivors(questions, town, List.of()));
+        kill(victim, victim.name() + " is killed");
         int before = traffic.committed();
         victim.start();
         awaitReady(List.of(victim));
-        Patience.until("transfers commit again", Duration.ofSeconds(60), () -> traffic.committed() > before + 8);
+        await("transfers commit again", () -> traffic.committed() > before + 8);
         narrator.say(victim.name() + " has found its prepared branches again, transfers commit");
     }
 
@@ -214,21 +203,19 @@ final class Story {
             return;
         }
         narrator.chapter("kill -9 of the database server behind " + database.bank() + ", in the middle of commits");
-        server.kill();
-        met(server.name() + " is killed", InFlight.atSurvivors(questions, town, List.of()));
+        kill(server, server.name() + " is killed");
         int before = traffic.committed();
         server.start();
         awaitUp(database);
-        Patience.until("transfers commit again", Duration.ofSeconds(60), () -> traffic.committed() > before + 8);
+        await("transfers commit again", () -> traffic.committed() > before + 8);
         narrator.say(database.bank() + " was not restarted and has found its branches again, transfers commit");
     }
 
     /** Who knows the decision finishes, who does not waits: then there is nobody left who could have decided otherwise. */
     private void killAllCoordinators(Traffic traffic) {
         narrator.chapter("kill -9 of all three coordinators at once");
-        Patience.until(
+        await(
                 "both banks have voted somewhere",
-                Duration.ofSeconds(60),
                 () -> town.banks().stream()
                         .noneMatch(bank -> questions.prepared(bank).isEmpty()));
         town.coordinators().forEach(Server::kill);
@@ -246,7 +233,7 @@ final class Story {
         int before = traffic.committed();
         town.coordinators().forEach(Server::start);
         awaitReady(town.coordinators());
-        Patience.until("transfers commit again", Duration.ofSeconds(60), () -> traffic.committed() > before + 8);
+        await("transfers commit again", () -> traffic.committed() > before + 8);
         narrator.say("transfers commit again, " + leader().name() + " leads now");
     }
 
@@ -263,10 +250,7 @@ final class Story {
             own.make(List.of(
                     own.debit(victim, "7.00", false),
                     id -> {
-                        victim.kill();
-                        met(
-                                victim.name() + " is killed, it has done the first of two calls",
-                                InFlight.atSurvivors(questions, town, List.of(id)));
+                        kill(victim, victim.name() + " is killed, it has done the first of two calls", id);
                         victim.start();
                         awaitReady(List.of(victim));
                     },
@@ -282,16 +266,22 @@ final class Story {
         }
     }
 
-    private void met(String kill, InFlight found) {
+    /** Kills it and tells what that has met, among it the transactions that the demonstration itself has at work. */
+    private void kill(Server victim, String words, String... atWork) {
+        victim.kill();
+        InFlight found = InFlight.atSurvivors(questions, town, List.of(atWork));
         kills.add(found);
-        narrator.say(kill + "; " + found);
+        narrator.say(words + "; " + found);
+    }
+
+    private static void await(String what, BooleanSupplier condition) {
+        Patience.until(what, Duration.ofMinutes(1), condition);
     }
 
     private void settle() {
         narrator.chapter("The clients stop, everything in flight comes to its end");
-        Patience.until(
+        await(
                 "no branch is prepared and no outcome is owed",
-                Duration.ofSeconds(60),
                 () -> town.banks().stream().allMatch(questions::isSettled)
                         && questions.owedBranches(town.coordinators()) == 0);
         narrator.say("no bank is in doubt, no coordinator owes anything");
@@ -356,7 +346,7 @@ final class Story {
     /** Under Paxos Commit a look-up may find nobody who knows; then it makes the acceptors settle it, which takes a moment. */
     private List<LookupAnswer.Item> outcomes(List<LookupRequest.Item> items) {
         List<LookupAnswer.Item> answers = new ArrayList<>();
-        Patience.until("every outcome is known", Duration.ofSeconds(60), () -> {
+        await("every outcome is known", () -> {
             answers.clear();
             answers.addAll(coordinators
                     .lookup(items, Deadline.in(Duration.ofSeconds(30)))
