@@ -7,9 +7,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.greenbytes.http.sfv.BooleanItem;
 import org.greenbytes.http.sfv.IntegerItem;
 import org.greenbytes.http.sfv.Item;
 import org.greenbytes.http.sfv.ListElement;
@@ -59,42 +61,42 @@ public final class BranchField {
 
     /** The value of {@code Assent-Branch} for these members; empty for none. */
     public static String write(List<BranchMember> members) {
-        List<ListElement<?>> items = new ArrayList<>();
-        for (BranchMember member : members) {
-            items.add(item(member));
-        }
-        return OuterList.valueOf(items).serialize();
+        return serialize(members.stream().map(BranchField::item));
+    }
+
+    private static String serialize(Stream<ListElement<?>> items) {
+        return OuterList.valueOf(items.toList()).serialize();
+    }
+
+    private static String ifItFits(String value) {
+        return value.length() > BRANCHES_LIMIT ? "" : value;
     }
 
     private static StringItem item(BranchMember branch) {
         Member member = branch.member();
-        Map<String, Object> parameters = new LinkedHashMap<>();
+        String protocols = member.protocols().stream().map(Protocol::name).collect(Collectors.joining(" "));
+        Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
         parameters.put("endpoint", member.endpoint());
-        if (member.fallbackEndpoint() != null) {
-            parameters.put("fallback", member.fallbackEndpoint());
-        }
-        if (!member.protocols().equals(Member.DEFAULT_PROTOCOLS)) {
-            parameters.put(
-                    "protocols",
-                    String.join(
-                            " ", member.protocols().stream().map(Protocol::name).toList()));
-        }
-        if (member.token() != null) {
-            parameters.put("token", member.token());
-        }
-        if (member.calls() != null) {
-            parameters.put("calls", member.calls());
-        }
-        if (branch.seen() != 1) {
-            parameters.put("seen", branch.seen());
-        }
-        if (member.onePhase()) {
-            parameters.put("one-phase", true);
-        }
-        if (member.vote() != null) {
-            parameters.put("vote", TokenItem.valueOf(word(member.vote())));
-        }
-        return StringItem.valueOf(member.participant()).withParams(Parameters.valueOf(parameters));
+        parameters.put("fallback", member.fallbackEndpoint());
+        parameters.put("protocols", member.protocols().equals(Member.DEFAULT_PROTOCOLS) ? null : protocols);
+        parameters.put("token", member.token());
+        parameters.put("calls", member.calls());
+        parameters.put("seen", branch.seen() == 1 ? null : branch.seen());
+        parameters.put("one-phase", member.onePhase() ? true : null);
+        parameters.put("vote", member.vote() == null ? null : TokenItem.valueOf(word(member.vote())));
+        return named(member.participant(), parameters);
+    }
+
+    private static StringItem liveItem(LiveMember branch) {
+        Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
+        parameters.put("token", branch.token());
+        parameters.put("endpoint", branch.endpoint());
+        return named(branch.participant(), parameters);
+    }
+
+    private static StringItem named(String participant, Map<String, @Nullable Object> parameters) {
+        parameters.values().removeIf(Objects::isNull);
+        return StringItem.valueOf(participant).withParams(Parameters.valueOf(parameters));
     }
 
     private static String word(Vote vote) {
@@ -158,7 +160,7 @@ public final class BranchField {
                 endpoint,
                 string(parameters, "fallback"),
                 protocols(string(parameters, "protocols")),
-                flag(parameters, "one-phase"),
+                Boolean.TRUE.equals(parameter(parameters, "one-phase", BooleanItem.class, "a boolean")),
                 string(parameters, "token"),
                 number(parameters, "calls", 0),
                 vote(parameters.get("vote")));
@@ -166,15 +168,18 @@ public final class BranchField {
         return new BranchMember(member, seen == null ? 1 : seen);
     }
 
-    private static @Nullable String string(Parameters parameters, String key) {
+    /** The value of a parameter, or null when it is not there; {@code kind} says its type in words. */
+    private static <T> @Nullable T parameter(
+            Parameters parameters, String key, Class<? extends Item<T>> type, String kind) {
         Item<?> item = parameters.get(key);
-        if (item == null) {
-            return null;
+        if (item != null && !type.isInstance(item)) {
+            throw new MalformedBranchFieldException("the parameter " + key + " is not " + kind, null);
         }
-        if (item instanceof StringItem text) {
-            return text.get();
-        }
-        throw new MalformedBranchFieldException("the parameter " + key + " is not a string", null);
+        return item == null ? null : type.cast(item).get();
+    }
+
+    private static @Nullable String string(Parameters parameters, String key) {
+        return parameter(parameters, key, StringItem.class, "a string");
     }
 
     private static @Nullable Integer number(Parameters parameters, String key, int least) {
@@ -190,28 +195,14 @@ public final class BranchField {
         throw new MalformedBranchFieldException("the parameter " + key + " is not a number from " + least, null);
     }
 
-    private static boolean flag(Parameters parameters, String key) {
-        Item<?> item = parameters.get(key);
-        if (item == null) {
-            return false;
-        }
-        if (item.get() instanceof Boolean value) {
-            return value;
-        }
-        throw new MalformedBranchFieldException("the parameter " + key + " is not a boolean", null);
-    }
-
     private static List<Protocol> protocols(@Nullable String names) {
         if (names == null) {
             return Member.DEFAULT_PROTOCOLS;
         }
-        List<Protocol> known = new ArrayList<>();
-        for (Protocol protocol : Protocol.values()) {
-            if (List.of(names.trim().split(" +")).contains(protocol.name())) {
-                known.add(protocol);
-            }
-        }
-        return known;
+        List<String> named = List.of(names.trim().split(" +"));
+        return Stream.of(Protocol.values())
+                .filter(protocol -> named.contains(protocol.name()))
+                .toList();
     }
 
     private static @Nullable Vote vote(@Nullable Item<?> item) {
@@ -231,25 +222,12 @@ public final class BranchField {
      * when they do not fit.
      */
     public static String writeLive(List<LiveMember> branches) {
-        List<ListElement<?>> items = new ArrayList<>();
-        for (LiveMember branch : branches) {
-            Map<String, Object> parameters = new LinkedHashMap<>();
-            parameters.put("token", branch.token());
-            if (branch.endpoint() != null) {
-                parameters.put("endpoint", branch.endpoint());
-            }
-            items.add(StringItem.valueOf(branch.participant()).withParams(Parameters.valueOf(parameters)));
-        }
-        String value = OuterList.valueOf(items).serialize();
-        return value.length() > BRANCHES_LIMIT ? "" : value;
+        return ifItFits(serialize(branches.stream().map(BranchField::liveItem)));
     }
 
     /** The value of {@code Assent-Waiting} that names these participants; empty when there are none or they do not fit. */
     public static String writeParticipants(Set<String> participants) {
-        List<ListElement<?>> items = new ArrayList<>();
-        new TreeSet<>(participants).forEach(participant -> items.add(StringItem.valueOf(participant)));
-        String value = OuterList.valueOf(items).serialize();
-        return value.length() > BRANCHES_LIMIT ? "" : value;
+        return ifItFits(serialize(participants.stream().sorted().map(StringItem::valueOf)));
     }
 
     /**

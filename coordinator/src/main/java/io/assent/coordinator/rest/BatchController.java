@@ -54,10 +54,7 @@ final class BatchController {
         List<BatchRequest.Item> items = check(body);
         Caller caller = Caller.of(request);
         BatchResponse answers = new BatchResponse(routing, IncomingRequest.of(request));
-        for (BatchRequest.Item item : items) {
-            String path = path(item);
-            answers.add(item, path, () -> call(item, path, caller));
-        }
+        items.forEach(item -> answers.add(item, () -> call(item, caller)));
         response.setContentType(MediaType.APPLICATION_NDJSON_VALUE);
         response.setHeader(DO_NOT_BUFFER, "no");
         answers.writeTo(response.getOutputStream());
@@ -93,19 +90,13 @@ final class BatchController {
         errors.require(item.begin() != null || item.key() == null, field + ".key", "is for begin only");
     }
 
-    private static String path(BatchRequest.Item item) {
-        String all = "/v1/transactions";
-        return item.begin() != null
-                ? all
-                : all + "/" + item.transaction() + (item.commit() != null ? "/commit" : "/abort");
-    }
-
     /** The template of that path: an id of any form has the same rule. */
     private static PathContainer route(BatchRequest.Item item) {
         return item.begin() != null ? BEGIN : item.commit() != null ? COMMIT : ABORT;
     }
 
-    private LeaderCall call(BatchRequest.Item item, String path, Caller caller) {
+    private LeaderCall call(BatchRequest.Item item, Caller caller) {
+        String path = item.path();
         AccessRules.require(caller, "POST", route(item));
         if (item.begin() != null) {
             return begins.call(item.begin(), item.key() == null ? List.of() : List.of(item.key()), caller, path);

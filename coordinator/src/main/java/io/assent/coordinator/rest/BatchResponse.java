@@ -58,11 +58,10 @@ final class BatchResponse {
     /**
      * Takes the next request.
      *
-     * @param path that it would have alone
      * @param check throws when the request is refused
      */
-    void add(BatchRequest.Item item, String path, Supplier<LeaderCall> check) {
-        Part part = new Part(requests++, item, path);
+    void add(BatchRequest.Item item, Supplier<LeaderCall> check) {
+        Part part = new Part(requests++, item, item.path());
         run(part, () -> {
             LeaderCall call = check.get();
             // Only when all are checked: what reaches the leader together shares its messages and its entry of the log.
@@ -98,8 +97,9 @@ final class BatchResponse {
 
     private void route(Part part, LeaderCall call) {
         BatchRequest.Item item = part.item();
-        Object body = item.begin() != null ? item.begin() : item.commit() != null ? item.commit() : item.abort();
-        IncomingRequest alone = whole.part(part.path(), item.key(), () -> RestJson.STRICT.writeValueAsBytes(body));
+
+        IncomingRequest alone =
+                whole.part(part.path(), item.key(), () -> RestJson.STRICT.writeValueAsBytes(item.body()));
         Thread.startVirtualThread(() -> run(part, () -> answer(part, call.await(routing, alone))));
     }
 

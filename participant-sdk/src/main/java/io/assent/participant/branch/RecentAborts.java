@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +25,6 @@ final class RecentAborts {
     private static final int KEPT = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecentAborts.class);
-
-    private final ReentrantLock lock = new ReentrantLock();
     private final Map<TransactionId, Remembered> remembered = new LinkedHashMap<>();
 
     private static final class Remembered {
@@ -36,13 +33,8 @@ final class RecentAborts {
     }
 
     /** Why the branch of this transaction was rolled back, if that is remembered. */
-    Optional<String> of(TransactionId transaction) {
-        lock.lock();
-        try {
-            return Optional.ofNullable(remembered.get(transaction)).map(known -> known.why);
-        } finally {
-            lock.unlock();
-        }
+    synchronized Optional<String> of(TransactionId transaction) {
+        return Optional.ofNullable(remembered.get(transaction)).map(known -> known.why);
     }
 
     /**
@@ -58,8 +50,7 @@ final class RecentAborts {
             return;
         }
         boolean first;
-        lock.lock();
-        try {
+        synchronized (this) {
             Remembered known = remembered.computeIfAbsent(branch.transaction(), t -> new Remembered());
             if (remembered.size() > KEPT) {
                 remembered.remove(remembered.keySet().iterator().next());
@@ -68,8 +59,6 @@ final class RecentAborts {
                 known.why = why;
             }
             first = refusal != null && known.logged.add(refusal);
-        } finally {
-            lock.unlock();
         }
         if (first) {
             LOG.info(

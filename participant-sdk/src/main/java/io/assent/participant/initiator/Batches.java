@@ -56,15 +56,12 @@ final class Batches {
     /**
      * Sends a request once, alone or with others.
      *
-     * @param path of the request when it is sent alone
-     * @param body of the request when it is sent alone
-     * @param item what it is in a batch
      * @throws NoAnswerException when the answer is missing or may change with a repetition
      * @throws CoordinatorRefusedException when the coordinator refuses for good
      */
-    Answer<TransactionView> send(URI coordinator, String path, Object body, BatchRequest.Item item) {
+    Answer<TransactionView> send(URI coordinator, BatchRequest.Item item) {
         Line line = lines.computeIfAbsent(coordinator, Line::new);
-        String url = coordinator + path;
+        String url = coordinator + item.path();
         try {
             if (line.queue.enter() && line.takesBatches()) {
                 Optional<BatchAnswer> answer = line.send(item, url);
@@ -72,7 +69,7 @@ final class Batches {
                     return read(answer.get(), url);
                 }
             }
-            return http.send(HttpMethod.POST, URI.create(url), body, TransactionView.class);
+            return http.send(HttpMethod.POST, URI.create(url), item.body(), TransactionView.class);
         } finally {
             line.queue.leave();
         }

@@ -145,8 +145,7 @@ final class CoordinatorHttp {
         CompletableFuture<HttpResponse<byte[]>> exchange =
                 client(url).sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         try {
-            // The client's own time limit ends with the headers, and tells a connection that was never made from a late
-            // answer.
+            // The client's own limit ends with the headers, and tells a connection never made from a late answer.
             return read(method, await(exchange, requestTimeout.plus(BODY), url.toString()), type);
         } catch (JacksonException e) {
             throw new NoAnswerException(url + ": an answer that cannot be read", Duration.ZERO, e);
@@ -219,17 +218,8 @@ final class CoordinatorHttp {
                 return problem;
             }
         }
-        return new ProblemView(
-                "about:blank",
-                "Status " + response.statusCode(),
-                response.statusCode(),
-                "an answer that is not one of Assent's: is this the base URL of a coordinator?",
-                null,
-                null,
-                null,
-                null,
-                null,
-                null);
+        String detail = "an answer that is not one of Assent's: is this the base URL of a coordinator?";
+        return ProblemView.blank(response.statusCode(), "Status " + response.statusCode(), detail, null);
     }
 
     /** The URL that a coordinator names, if it is one. */

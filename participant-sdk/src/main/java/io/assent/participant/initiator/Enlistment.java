@@ -103,30 +103,21 @@ final class Enlistment {
         ProblemType type = failure instanceof CoordinatorRefusedException refused
                 ? refused.type().orElse(ProblemType.NOT_READY)
                 : ProblemType.NOT_READY;
+        String why = "The branch of " + participant + " could not be enlisted: " + failure.getMessage();
         return switch (type) {
             case NOT_ACTIVE, TRANSACTION_ABORTED, NOT_FOUND, EXPIRED -> over(failure.getMessage());
-            case UNSUPPORTED_PROTOCOL -> refusal(type, participant, failure);
-            default -> refusal(ProblemType.NOT_READY, participant, failure);
+            case UNSUPPORTED_PROTOCOL -> rolledBack(type, why);
+            default -> rolledBack(ProblemType.NOT_READY, why);
         };
     }
 
-    private ProblemAnswer refusal(ProblemType type, String participant, RuntimeException failure) {
-        return new ProblemAnswer(
-                type,
-                "The branch of " + participant + " could not be enlisted: " + failure.getMessage() + ". "
-                        + rolledBack(),
-                transaction);
-    }
-
     private ProblemAnswer over(@Nullable String why) {
-        return new ProblemAnswer(
-                ProblemType.TRANSACTION_OVER,
-                "The transaction ended before this call was answered: " + why + ". " + rolledBack(),
-                transaction);
+        return rolledBack(ProblemType.TRANSACTION_OVER, "The transaction ended before this call was answered: " + why);
     }
 
-    private static String rolledBack() {
-        return "The work of the call was rolled back: abort the transaction and begin a new one";
+    private ProblemAnswer rolledBack(ProblemType type, String why) {
+        String remedy = ". The work of the call was rolled back: abort the transaction and begin a new one";
+        return new ProblemAnswer(type, why + remedy, transaction);
     }
 
     /** Asks for abort, once; without it an initiator that never sees the vote NO could commit the other branches. */
@@ -147,11 +138,8 @@ final class Enlistment {
                     "A transaction that must not commit could not be aborted: transaction={}: {}",
                     transaction,
                     e.getMessage());
-            return Optional.of(new ProblemAnswer(
-                    ProblemType.NOT_READY,
-                    "The transaction can only abort, and no coordinator could be told: " + e.getMessage() + ". "
-                            + rolledBack(),
-                    transaction));
+            String why = "The transaction can only abort, and no coordinator could be told: " + e.getMessage();
+            return Optional.of(rolledBack(ProblemType.NOT_READY, why));
         }
     }
 

@@ -4,7 +4,6 @@ import io.assent.participant.Deadline;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * On which paths answers have lately carried the field {@code Assent-Branch} to this service. On the others something
@@ -17,8 +16,6 @@ final class ProvenPaths {
     static final int LIMIT = 1_000;
 
     private static final Duration MEMORY = Duration.ofMinutes(10);
-
-    private final ReentrantLock lock = new ReentrantLock();
     private final Duration memory;
     private final Map<String, Knowledge> paths = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -39,50 +36,30 @@ final class ProvenPaths {
     }
 
     /** Whether answers on this path have carried the field lately. */
-    boolean contains(String path) {
-        lock.lock();
-        try {
-            Knowledge known = paths.get(path);
-            boolean proven = known != null && known.proven() && !known.until().isOver();
-            if (proven) {
-                paths.put(path, new Knowledge(true, Deadline.in(memory)));
-            }
-            return proven;
-        } finally {
-            lock.unlock();
+    synchronized boolean contains(String path) {
+        Knowledge known = paths.get(path);
+        boolean proven = known != null && known.proven() && !known.until().isOver();
+        if (proven) {
+            paths.put(path, new Knowledge(true, Deadline.in(memory)));
         }
+        return proven;
     }
 
     /** An answer on this path carried the field; that counts unless the path has failed a short while ago. */
-    void add(String path) {
-        lock.lock();
-        try {
-            Knowledge known = paths.get(path);
-            if (known == null || known.proven() || known.until().isOver()) {
-                paths.put(path, new Knowledge(true, Deadline.in(memory)));
-            }
-        } finally {
-            lock.unlock();
+    synchronized void add(String path) {
+        Knowledge known = paths.get(path);
+        if (known == null || known.proven() || known.until().isOver()) {
+            paths.put(path, new Knowledge(true, Deadline.in(memory)));
         }
     }
 
     /** An answer came from a service that does not promise the field: the next one may be without it. */
-    void remove(String path) {
-        lock.lock();
-        try {
-            paths.computeIfPresent(path, (key, known) -> known.proven() ? null : known);
-        } finally {
-            lock.unlock();
-        }
+    synchronized void remove(String path) {
+        paths.computeIfPresent(path, (key, known) -> known.proven() ? null : known);
     }
 
     /** An answer that had to carry the field came without it: nothing proves this path for a while. */
-    void distrust(String path) {
-        lock.lock();
-        try {
-            paths.put(path, new Knowledge(false, Deadline.in(memory)));
-        } finally {
-            lock.unlock();
-        }
+    synchronized void distrust(String path) {
+        paths.put(path, new Knowledge(false, Deadline.in(memory)));
     }
 }

@@ -96,8 +96,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 "begin a transaction",
                 Coordinators.ANY_GROUP,
                 new Patience(until, ABSENCE),
-                at -> batches.send(
-                        at, "/v1/transactions", request, new BatchRequest.Item(null, null, request, null, null)));
+                at -> batches.send(at, new BatchRequest.Item(null, null, request, null, null)));
         return TransactionId.parse(begun.id());
     }
 
@@ -127,11 +126,9 @@ public final class RestCoordinatorClient implements CoordinatorClient {
             CommitRequest request =
                     new CommitRequest(set, null, commitWait(until).toString());
             try {
-                return decided(batches.send(
-                        at,
-                        path(transaction) + "/commit",
-                        request,
-                        new BatchRequest.Item(transaction.toString(), null, null, request, null)));
+                return decided(
+                        batches.send(at, new BatchRequest.Item(transaction.toString(), null, null, request, null)));
+
             } catch (CoordinatorRefusedException e) {
                 throw meaningOfCommit(transaction, e);
             }
@@ -233,10 +230,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return outcome(transaction, until, at -> {
             try {
                 return decided(batches.send(
-                                at,
-                                path(transaction) + "/abort",
-                                request,
-                                new BatchRequest.Item(transaction.toString(), null, null, null, request)))
+                                at, new BatchRequest.Item(transaction.toString(), null, null, null, request)))
                         .as(Outcome.ABORTED);
             } catch (CoordinatorRefusedException e) {
                 ProblemType type = e.type().orElse(null);
@@ -264,7 +258,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 "look outcomes up",
                 Coordinators.ANY_GROUP,
                 Patience.until(until),
-                at -> post(at, "/v1/outcomes/lookup", request, LookupAnswer.class));
+                at -> http.send(HttpMethod.POST, URI.create(at + "/v1/outcomes/lookup"), request, LookupAnswer.class));
     }
 
     @Override
@@ -313,10 +307,6 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 .map(node -> URI.create(node.url()))
                 .toList());
         return answer;
-    }
-
-    private <T> Answer<T> post(URI at, String path, Object body, Class<T> type) {
-        return http.send(HttpMethod.POST, URI.create(at + path), body, type);
     }
 
     private <T> Answer<T> get(URI at, String path, Class<T> type) {

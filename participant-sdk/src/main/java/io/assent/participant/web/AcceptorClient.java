@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -60,9 +59,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
     private volatile Deadline nextWord = Deadline.in(Duration.ZERO);
 
-    /** Guards everything below, and what votes and lanes change. */
-    private final ReentrantLock lock = new ReentrantLock();
-
+    // The monitor guards these, and what votes and lanes change; nothing blocks under it.
     private final Map<AcceptorList.Entry, Lane> lanes = new HashMap<>();
     private int onTheirWay;
     private boolean closed;
@@ -146,16 +143,13 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
             return false;
         }
         CastVote vote = new CastVote(form(prepare), targets.subList(needed, targets.size()));
-        lock.lock();
-        try {
+        synchronized (this) {
             if (closed || onTheirWay >= MOST_VOTES) {
                 return false;
             }
             onTheirWay++;
             targets.subList(0, needed).forEach(target -> enqueue(vote, target));
             return true;
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -229,33 +223,27 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     }
 
     /** The votes of the next request; none when nothing waits, and then this thread's place is free. */
-    private List<CastVote> next(Target target, Lane lane) {
-        lock.lock();
-        try {
-            List<CastVote> batch = new ArrayList<>();
-            int bytes = 0;
-            for (CastVote vote = lane.waiting.peek();
-                    vote != null
-                            && batch.size() < MOST_IN_REQUEST
-                            && (batch.isEmpty() || bytes + vote.size <= MOST_BYTES_IN_REQUEST);
-                    vote = lane.waiting.peek()) {
-                bytes += vote.size;
-                batch.add(lane.waiting.remove());
-            }
-            if (batch.isEmpty() && --lane.requests == 0) {
-                lanes.remove(target.acceptor(), lane);
-            }
-            return batch;
-        } finally {
-            lock.unlock();
+    private synchronized List<CastVote> next(Target target, Lane lane) {
+        List<CastVote> batch = new ArrayList<>();
+        int bytes = 0;
+        for (CastVote vote = lane.waiting.peek();
+                vote != null
+                        && batch.size() < MOST_IN_REQUEST
+                        && (batch.isEmpty() || bytes + vote.size <= MOST_BYTES_IN_REQUEST);
+                vote = lane.waiting.peek()) {
+            bytes += vote.size;
+            batch.add(lane.waiting.remove());
         }
+        if (batch.isEmpty() && --lane.requests == 0) {
+            lanes.remove(target.acceptor(), lane);
+        }
+        return batch;
     }
 
     /** An acceptor that gives no answer has none for those either that wait for it: they need not wait so long. */
     private void answered(Lane lane, List<CastVote> batch, Optional<VotesAnswerForm> answer) {
         Set<Name> accepted = answer.map(AcceptorClient::accepted).orElse(Set.of());
-        lock.lock();
-        try {
+        synchronized (this) {
             List<CastVote> over = new ArrayList<>(batch);
             if (answer.isEmpty()) {
                 over.addAll(lane.waiting);
@@ -271,8 +259,6 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                     onTheirWay--;
                 }
             }
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -286,11 +272,8 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     /** Takes no more votes; those that wait are still sent, once. */
     @Override
     public void close() {
-        lock.lock();
-        try {
+        synchronized (this) {
             closed = true;
-        } finally {
-            lock.unlock();
         }
         threads.close();
         post.close();

@@ -1,16 +1,18 @@
 package io.assent.participant.web;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.MediaType;
+import org.springframework.http.client.ClientHttpRequest;
+import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.http.client.JdkClientHttpRequestFactory;
 import tools.jackson.core.JacksonException;
 
 /** Sends a request to another node and reads its answer. Redirects are not followed, and nothing is repeated. */
@@ -20,7 +22,7 @@ final class WirePost implements AutoCloseable {
     private static final int ANSWER_LIMIT = 128 * 1024;
 
     private final @Nullable String secret;
-    private final Duration patience;
+    private final JdkClientHttpRequestFactory requests;
     private final HttpClient http;
 
     /**
@@ -32,12 +34,15 @@ final class WirePost implements AutoCloseable {
      */
     WirePost(@Nullable String secret, Duration connectTimeout, Duration patience) {
         this.secret = secret;
-        this.patience = patience;
+
         this.http = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(connectTimeout)
                 .followRedirects(HttpClient.Redirect.NEVER)
                 .build();
+        requests = new JdkClientHttpRequestFactory(http, Thread::startVirtualThread);
+        requests.enableCompression(false);
+        requests.setReadTimeout(patience); // Unlike the client's own limit, this one holds for the body too.
     }
 
     /**
@@ -46,35 +51,27 @@ final class WirePost implements AutoCloseable {
      * @throws IOException with few words, when there is no answer that can be used
      */
     <T> T send(URI to, Object body, Class<T> answer) throws IOException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(to)
-                .header("Content-Type", "application/json")
-                .header("Accept", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofByteArray(WireJson.MAPPER.writeValueAsBytes(body)));
+        ClientHttpRequest request = requests.createRequest(to, HttpMethod.POST);
+        request.getHeaders().setContentType(MediaType.APPLICATION_JSON);
+        request.getHeaders().setAccept(List.of(MediaType.APPLICATION_JSON));
         if (secret != null) {
-            request.header("Authorization", "Bearer " + secret);
+            request.getHeaders().setBearerAuth(secret);
         }
-        CompletableFuture<HttpResponse<byte[]>> exchange =
-                http.sendAsync(request.build(), head -> new SmallBody(ANSWER_LIMIT));
-        try {
-            // The client's own time limit ends with the headers; this one holds for the body too.
-            HttpResponse<byte[]> response = exchange.get(patience.toMillis(), TimeUnit.MILLISECONDS);
-            if (response.statusCode() != 200) {
-                throw new IOException("status " + response.statusCode());
+        byte[] json = WireJson.MAPPER.writeValueAsBytes(body);
+        request.getHeaders().setContentLength(json.length);
+        request.getBody().write(json);
+        // The stream is closed first: the response would read all that is left of it.
+        try (ClientHttpResponse response = request.execute();
+                InputStream content = response.getBody()) {
+            byte[] bytes = content.readNBytes(ANSWER_LIMIT + 1);
+            if (bytes.length > ANSWER_LIMIT) {
+                throw new IOException("an answer of more than " + ANSWER_LIMIT + " bytes");
             }
-            T read = WireJson.MAPPER.readValue(response.body(), answer);
-            if (read == null) {
-                throw new IOException("an empty answer");
+            if (response.getStatusCode().value() != 200) {
+                throw new IOException("status " + response.getStatusCode().value());
             }
-            return read;
-        } catch (TimeoutException e) {
-            exchange.cancel(true);
-            throw new IOException("no whole answer within " + patience.toMillis() + " ms", e);
-        } catch (ExecutionException e) {
-            throw new IOException(String.valueOf(e.getCause()), e);
-        } catch (InterruptedException e) {
-            exchange.cancel(true);
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
+            return Optional.ofNullable(WireJson.MAPPER.readValue(bytes, answer))
+                    .orElseThrow(() -> new IOException("an empty answer"));
         } catch (JacksonException e) {
             throw new IOException(e.getOriginalMessage(), e);
         }

@@ -44,11 +44,11 @@ public final class BranchInterceptor implements MethodInterceptor {
             return method.inTransaction(() -> {});
         }
         refuseOutOfPlace(context, method);
-        RequestResources aside = RequestResources.takeAway(method.manager());
+        TransactionContext.Scope aside = RequestResources.takeAway(method.manager());
         try {
             return inUnit(method, context, branchWork);
         } finally {
-            aside.putBack();
+            aside.close();
         }
     }
 

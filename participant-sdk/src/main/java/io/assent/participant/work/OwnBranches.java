@@ -5,7 +5,6 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -41,11 +40,9 @@ public final class OwnBranches implements LocalBranches {
     @Override
     public Scope enter(TransactionContext context) {
         TransactionContext.Scope entered = units.enterMethod(context);
-        RequestResources aside = Optional.ofNullable(manager.getIfUnique())
-                .map(RequestResources::takeAway)
-                .orElse(RequestResources.NONE);
+        TransactionContext.Scope aside = RequestResources.takeAway(manager.getIfUnique());
         return () -> {
-            aside.putBack();
+            aside.close();
             entered.close();
         };
     }

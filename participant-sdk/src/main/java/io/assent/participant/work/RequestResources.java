@@ -1,5 +1,6 @@
 package io.assent.participant.work;
 
+import io.assent.participant.TransactionContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.ResourceTransactionManager;
@@ -12,32 +13,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class RequestResources {
 
-    /** Nothing was bound. */
-    static final RequestResources NONE = new RequestResources(null, null);
+    private RequestResources() {}
 
-    private final @Nullable Object key;
-    private final @Nullable Object value;
-
-    private RequestResources(@Nullable Object key, @Nullable Object value) {
-        this.key = key;
-        this.value = value;
-    }
-
-    /** Unbinds what this manager would find; does nothing inside a transaction of it. */
-    static RequestResources takeAway(PlatformTransactionManager manager) {
+    /** Unbinds what this manager would find, until the scope is closed; does nothing inside a transaction of it. */
+    static TransactionContext.Scope takeAway(@Nullable PlatformTransactionManager manager) {
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 || !(manager instanceof ResourceTransactionManager resources)) {
-            return NONE;
+            return () -> {};
         }
         Object key = resources.getResourceFactory();
         Object value = TransactionSynchronizationManager.unbindResourceIfPossible(key);
-        return value == null ? NONE : new RequestResources(key, value);
-    }
-
-    /** Binds it again. */
-    void putBack() {
-        if (key != null && value != null) {
-            TransactionSynchronizationManager.bindResource(key, value);
-        }
+        return value == null ? () -> {} : () -> TransactionSynchronizationManager.bindResource(key, value);
     }
 }

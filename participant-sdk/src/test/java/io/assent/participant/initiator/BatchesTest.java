@@ -130,7 +130,7 @@ class BatchesTest {
     private String begin(String name) {
         BeginRequest request = new BeginRequest(null, null, name, null, null);
         URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-        return client.send(url, "/v1/transactions", request, new BatchRequest.Item(null, null, request, null, null))
+        return client.send(url, new BatchRequest.Item(null, null, request, null, null))
                 .body()
                 .name();
     }

@@ -22,5 +22,16 @@ public record BatchRequest(@Nullable List<@Nullable Item> requests) {
             @Nullable String key,
             @Nullable BeginRequest begin,
             @Nullable CommitRequest commit,
-            @Nullable AbortRequest abort) {}
+            @Nullable AbortRequest abort) {
+        /** The path to which it would be sent alone. */
+        public String path() {
+            String all = "/v1/transactions";
+            return begin != null ? all : all + "/" + transaction + (commit != null ? "/commit" : "/abort");
+        }
+
+        /** The body that it would have alone. */
+        public @Nullable Object body() {
+            return begin != null ? begin : commit != null ? commit : abort;
+        }
+    }
 }
