@@ -4,6 +4,7 @@ import io.assent.participant.branch.ParticipantMessages;
 import io.assent.participant.initiator.ProblemAnswer;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
 import io.assent.protocol.message.MessageForm;
 import jakarta.servlet.http.HttpServlet;
@@ -96,7 +97,9 @@ public final class BranchEndpoint extends HttpServlet {
             refuse(request, response, ProblemType.TOO_LARGE, "A request has at most " + MAX_MESSAGES + " messages");
             return;
         }
-        if (!batch.messages().stream().allMatch(form -> form.from() == null ? coordinator : mayAsk(form))) {
+        boolean movesHorizons = batch.horizons() != null && !batch.horizons().isEmpty();
+        if (movesHorizons && !coordinator
+                || !batch.messages().stream().allMatch(form -> form.from() == null ? coordinator : mayAsk(form))) {
             refuse(
                     request,
                     response,
@@ -114,9 +117,8 @@ public final class BranchEndpoint extends HttpServlet {
     /** A peer's question may write a tombstone, so it is refused before anything is written (rule T1). */
     private boolean mayAsk(MessageForm form) {
         return peers
-                && form.toMessage(0)
-                        .filter(message -> message.protocol().preCommits())
-                        .isPresent();
+                && form.toMessage(0).orElse(null) instanceof Message.Inquire question
+                && question.protocol().preCommits();
     }
 
     private @Nullable MessageBatch read(byte[] body) {

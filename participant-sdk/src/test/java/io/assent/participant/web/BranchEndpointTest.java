@@ -5,6 +5,8 @@ import static org.mockito.Mockito.mock;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.branch.ParticipantMessages;
+import io.assent.protocol.Births;
+import io.assent.protocol.Protocol;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.ReplyBatch;
 import jakarta.servlet.ServletException;
@@ -95,6 +97,40 @@ class BranchEndpointTest {
         assertProblem(post(closed, commit, "Bearer " + secret), ProblemType.UNAUTHENTICATED);
         assertProblem(post(forPeers, commit, "Bearer " + secret), ProblemType.FORBIDDEN);
         assertProblem(post(forPeers, commit, null), ProblemType.UNAUTHENTICATED);
+    }
+
+    /** That a message names who asks does not make it a question. */
+    @ParameterizedTest
+    @ValueSource(strings = {"PREPARE", "PRE_COMMIT", "COMMIT", "COMMIT_ONE_PHASE", "ABORT"})
+    void aPeerDecidesNothing(String type) throws Exception {
+        assertProblem(asPeer("{\"messages\":[" + ofPeer(type) + "]}"), ProblemType.FORBIDDEN);
+    }
+
+    /** Below a horizon the rows are deleted that tell a commit from an abort. */
+    @Test
+    void aPeerMayAskAndMovesNoHorizon() throws Exception {
+        String horizons = "\"horizons\":[\"" + "v".repeat(40) + "\"]";
+
+        assertThat(asPeer("{\"messages\":[" + ofPeer("INQUIRE") + "],\"horizons\":[]}")
+                        .getStatus())
+                .isEqualTo(200);
+        assertProblem(asPeer("{\"messages\":[" + ofPeer("INQUIRE") + "]," + horizons + "}"), ProblemType.FORBIDDEN);
+        assertProblem(asPeer("{\"messages\":[]," + horizons + "}"), ProblemType.FORBIDDEN);
+    }
+
+    private static String ofPeer(String type) {
+        return "{\"type\":\"%s\",\"transaction\":\"%s\",\"branch\":\"bank-a\",\"from\":\"bank-b\"}"
+                .formatted(type, Births.born(1, 1, Protocol.THREE_PHASE));
+    }
+
+    /** With the secret, and without the signature that is required of coordinators. */
+    private static MockHttpServletResponse asPeer(String body) {
+        String secret = "s".repeat(32);
+        CoordinatorKeys keys = new CoordinatorKeys("bank-a", mock(CoordinatorClient.class));
+        return post(
+                new BranchEndpoint(batch -> new ReplyBatch(List.of()), new BearerSecret(secret), keys, true),
+                body,
+                "Bearer " + secret);
     }
 
     @Test
