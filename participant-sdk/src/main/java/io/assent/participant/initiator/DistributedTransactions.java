@@ -1,5 +1,6 @@
 package io.assent.participant.initiator;
 
+import io.assent.participant.BranchMember;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
@@ -10,7 +11,9 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.HeuristicView;
+import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionView;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -187,12 +190,12 @@ public final class DistributedTransactions {
     }
 
     private void complete(TransactionContext context, Predicate<Throwable> rollbackOn, Throwable failure) {
-        if (rollbackOn.test(failure)) {
-            abort(context, failure.toString());
-            return;
-        }
         try {
-            complete(context);
+            if (rollbackOn.test(failure)) {
+                abort(context, failure.toString());
+            } else {
+                complete(context);
+            }
         } catch (RuntimeException e) {
             e.addSuppressed(failure);
             throw e;
@@ -245,6 +248,9 @@ public final class DistributedTransactions {
                 local.rollBack(context);
                 throw e;
             }
+            if (e.type().orElse(null) == ProblemType.BRANCH_MISMATCH) {
+                throw committedByAnother(context, transaction, e.problem().current());
+            }
         }
     }
 
@@ -259,11 +265,31 @@ public final class DistributedTransactions {
                 .filter(heuristic -> !Boolean.TRUE.equals(heuristic.resolved()))
                 .toList();
         if (!open.isEmpty()) {
-            throw new HeuristicCompletionException(
-                    HeuristicCompletionException.STATE_MIXED,
-                    new IllegalStateException("Transaction " + transaction.id()
-                            + " committed, but some branches ended otherwise, an operator must look: " + open));
+            throw mixed(transaction.id(), "but some branches ended otherwise, an operator must look: " + open);
         }
+    }
+
+    /** Whoever knows the id may have asked for commit. What that request did not name is rolled back (L2). */
+    private static RuntimeException committedByAnother(
+            TransactionContext context, TransactionId transaction, @Nullable TransactionView decided) {
+        List<String> worked =
+                context.answerMembers().stream().map(BranchMember::participant).toList();
+        String named = decided == null
+                ? ""
+                : " for "
+                        + decided.branches().stream()
+                                .map(BranchView::participant)
+                                .toList();
+        return mixed(
+                transaction.toString(),
+                "because somebody else asked" + named + ", and work was done in " + worked
+                        + ". An operator must compare their data; give the role INITIATOR to fewer services");
+    }
+
+    private static RuntimeException mixed(String transaction, String how) {
+        return new HeuristicCompletionException(
+                HeuristicCompletionException.STATE_MIXED,
+                new IllegalStateException("Transaction " + transaction + " committed, " + how));
     }
 
     /** Aborts as well as it can: what is not reached ends by the transaction's own deadline. */
@@ -275,12 +301,16 @@ public final class DistributedTransactions {
         }
         context.end();
         context.idIfBegun().ifPresent(transaction -> {
+            Outcome outcome = null;
             try {
-                observed(
+                outcome = observed(
                         "abort",
                         () -> coordinators.abort(transaction, message, context.commitMembers(), context.deadline()));
             } catch (RuntimeException e) {
                 LOG.warn("Abort could not be asked for, the deadline will do it: transaction={}", transaction, e);
+            }
+            if (outcome == Outcome.COMMITTED) {
+                throw committedByAnother(context, transaction, null);
             }
         });
     }

@@ -404,6 +404,33 @@ class OutcomeTest extends InitiatorFixture {
             assertThat(template().<String>execute(transaction -> call(bankA))).isEqualTo("done");
         }
 
+        /** Whoever knows the id can ask for commit, a called service too. */
+        @Test
+        void aCommitBySomebodyElseThatLacksABranchIsNoSuccess() {
+            coordinator.onCommit(problem(ProblemType.BRANCH_MISMATCH, null, StubCoordinator.committedWith("bank-b")));
+            coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
+            bankA.answersWithBranches(A + ";calls=1");
+
+            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
+                    .isInstanceOf(HeuristicCompletionException.class)
+                    .cause()
+                    .hasMessageContainingAll(TRANSACTION.toString(), "[bank-b]", "[bank-a]");
+        }
+
+        @Test
+        void aCommitBySomebodyElseIsNoAbort() {
+            coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
+            bankA.answersWithBranches(A + ";calls=1");
+            RuntimeException failure = new IllegalArgumentException("no such order");
+
+            assertThatThrownBy(() -> template().execute(transaction -> {
+                        call(bankA);
+                        throw failure;
+                    }))
+                    .isInstanceOf(HeuristicCompletionException.class)
+                    .hasSuppressedException(failure);
+        }
+
         @Test
         void heuristicsAreReported() {
             coordinator.onCommit(

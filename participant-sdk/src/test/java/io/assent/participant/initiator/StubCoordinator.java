@@ -26,6 +26,7 @@ import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -85,6 +86,15 @@ final class StubCoordinator implements AutoCloseable {
 
     private static BranchView branch(String participant) {
         return new BranchView(participant, "http://127.0.0.1:1", null, "WORKING", null, 0, null);
+    }
+
+    /** The transaction, committed with the branches of these participants. */
+    static TransactionView committedWith(String... participants) {
+        return view(
+                "COMMITTED",
+                "COMMITTED",
+                List.of(),
+                Stream.of(participants).map(StubCoordinator::branch).toList());
     }
 
     private static TransactionView view(
