@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.springframework.test.context.DynamicPropertySource;
 /** What participants and other nodes ask the acceptor of a node. */
 @ApiTest
 @DirtiesContext
+@Tag("Q1")
 class AcceptorApiTest {
 
     @TempDir

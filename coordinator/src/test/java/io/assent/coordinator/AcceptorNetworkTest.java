@@ -35,12 +35,15 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Two nodes ask each other's acceptors over HTTP; the log below each of them is played. */
+@Tag("Q1")
+@Tag("Q2")
 class AcceptorNetworkTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

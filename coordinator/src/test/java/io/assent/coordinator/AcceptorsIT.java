@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /** The acceptors of three real nodes: they find each other, and one that lost its storage does not come back (Q1). */
+@Tag("Q1")
 class AcceptorsIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

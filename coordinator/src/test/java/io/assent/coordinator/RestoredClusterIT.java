@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
@@ -29,6 +30,7 @@ import org.springframework.util.FileSystemUtils;
  * A backup is taken while transactions commit, more of them commit, and all coordinators lose their data. Restored, they
  * tell what was committed before, end what was owed, and guess nothing of what came later (D4).
  */
+@Tag("D4")
 class RestoredClusterIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

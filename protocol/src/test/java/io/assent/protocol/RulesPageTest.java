@@ -26,7 +26,8 @@ class RulesPageTest {
             Pattern.compile("[TtSs](?:able|ection)s? (?<!\\d{4},? \\w{5,8} )(\\d(?:\\.\\d)?)(?!\\.?\\d)");
 
     private static final Pattern RULE = Pattern.compile("(?m)^\\| ([GLUPTQDFI][0-9]{1,2}|V) \\|");
-    private static final Pattern TEST = Pattern.compile("`([A-Z][A-Za-z]*(?:Test|IT))`");
+
+    private static final Pattern TAG = Pattern.compile("@Tag\\(\"([\\w.]+)\"\\)");
     private static final Pattern SECTION = Pattern.compile("(?m)^##+ (\\d(?:\\.\\d)?) ");
 
     @Test
@@ -40,17 +41,13 @@ class RulesPageTest {
     }
 
     @Test
-    void everyRuleNamesTheTestsThatGuardIt() throws IOException {
-        String index = page("rule-tests");
+    void everyRuleIsTheTagOfATest() throws IOException {
         Set<String> rules = found(RULE, page("rules"));
         rules.removeIf(rule -> rule.matches("I.*|F[123]")); // What tests check, and words of other rules.
-        assertThat(found(RULE, index)).containsAll(rules);
+        Set<String> tags = cited(TAG);
+        tags.removeAll(found(SECTION, page("rules")));
 
-        Set<String> tests = new TreeSet<>();
-        for (String module : MODULES) {
-            tests.addAll(Sources.names(module, "src/test"));
-        }
-        assertThat(tests).containsAll(found(TEST, index));
+        assertThat(tags).isEqualTo(rules);
     }
 
     private static String page(String name) throws IOException {

@@ -9,9 +9,11 @@ import io.assent.protocol.message.MessageForm;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Where messages of the second phase go when the instance that was enlisted is gone (rule P9). */
+@Tag("P9")
 class FallbackTest {
 
     private final FakeParticipant fallback = new FakeParticipant();

@@ -25,9 +25,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader of PAXOS_COMMIT transactions, between a log, a delivery and acceptors that do what the test says. */
+@Tag("U2")
+@Tag("Q1")
+@Tag("Q2")
+@Tag("Q4")
+@Tag("Q6")
+@Tag("Q8")
+@Tag("3.3")
 class LeaderPaxosCommitTest {
 
     private static final Registered J = new Registered(List.of(

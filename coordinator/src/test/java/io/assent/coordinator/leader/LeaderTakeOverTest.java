@@ -22,9 +22,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a new leader does with what it finds (table 1.3 of the rules). */
+@Tag("L7")
+@Tag("L9")
+@Tag("1.9")
 class LeaderTakeOverTest {
 
     /** How long a record waits that nobody waits for. */

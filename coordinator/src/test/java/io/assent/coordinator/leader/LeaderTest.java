@@ -22,9 +22,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a leader does between its log and its participants, step by step. */
+@Tag("L1")
 class LeaderTest {
 
     private static final Duration PAUSE_AFTER_REFUSAL = Duration.ofMillis(10);

@@ -12,9 +12,11 @@ import io.assent.protocol.message.Message;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three-phase commit at a leader: who is answered when, and who is waited for how long. */
+@Tag("2")
 class LeaderThreePhaseTest {
 
     /** For so long a member that does not pre-commit holds the others up. */

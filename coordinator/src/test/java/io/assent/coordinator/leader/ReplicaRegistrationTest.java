@@ -7,9 +7,11 @@ import io.assent.coordinator.leader.Log.Role;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The log tells which replicas have had data, so that one without is known to have lost them (Q1). */
+@Tag("Q1")
 class ReplicaRegistrationTest {
 
     private final Stage.ScriptedLog log = new Stage.ScriptedLog();

@@ -15,8 +15,11 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("G1")
+@Tag("L5")
 class GroupStateMachineTest {
 
     private static final LogEntry.Origin SOMEBODY = new LogEntry.Origin("n2", 9);

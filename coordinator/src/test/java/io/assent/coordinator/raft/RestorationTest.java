@@ -21,11 +21,14 @@ import java.util.Map;
 import org.assertj.core.api.ThrowableAssertAlternative;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /** All replicas of two groups are lost: one node founds them anew from backups, and the others join it (D4). */
+@Tag("D3")
+@Tag("D4")
 class RestorationTest {
 
     @TempDir

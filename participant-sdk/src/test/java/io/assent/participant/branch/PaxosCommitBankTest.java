@@ -23,11 +23,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Paxos Commit at a participant: its vote goes to the acceptors as well, and it leaves nobody else a decision. */
+@Tag("Q4")
+@Tag("Q5")
+@Tag("Q7")
+@Tag("Q8")
 class PaxosCommitBankTest {
 
     private static final String FAST = "assent.participant.lookup.after=200ms";

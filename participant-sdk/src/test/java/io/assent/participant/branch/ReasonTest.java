@@ -10,6 +10,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.ReplyForm;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,6 +19,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** A participant that does not commit says why: to the coordinator each time, in its log once. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("L8")
 class ReasonTest {
 
     @RegisterExtension

@@ -14,9 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The end of a service while its recovery is inside a call of the database. */
+@Tag("P8")
 class RecoveryEndTest {
 
     private final CountDownLatch inside = new CountDownLatch(1);

@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A prepared branch asks for its outcome, and a participant that ends leaves its branches decided or to its next start. */
+@Tag("P8")
 class RecoveryTest {
 
     private static final String FAST = "assent.participant.lookup.after=200ms";

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringBootConfiguration;
@@ -33,6 +34,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
 /** Three-phase commit at a participant: the decision is written down before it is shown, and peers may help. */
+@Tag("2")
+@Tag("F4")
+@Tag("T1")
+@Tag("T2")
+@Tag("T4")
+@Tag("4")
 class ThreePhaseBankTest {
 
     private static final String FAST = "assent.participant.lookup.after=200ms";

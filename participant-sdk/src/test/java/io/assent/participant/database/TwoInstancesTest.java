@@ -13,9 +13,12 @@ import java.util.UUID;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two instances of a participant work on one database, and a coordinator tells a horizon to one of them. */
+@Tag("P7")
+@Tag("P9")
 class TwoInstancesTest {
 
     private static final String PARTICIPANT = "bank-a";

@@ -12,12 +12,14 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Vote;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 import tools.jackson.databind.JsonNode;
 
 /** What the protocol of a transaction changes for its initiator: votes are handed over in TWO_PHASE only. */
+@Tag("Q7")
 class ProtocolChoiceTest extends InitiatorFixture {
 
     private static final String PREPARE = "Assent-Prepare";

@@ -43,9 +43,16 @@ import io.assent.protocol.participant.BranchEvent.WorkBegan;
 import io.assent.protocol.participant.BranchEvent.WorkNotBegun;
 import io.assent.protocol.participant.BranchEvent.WorkRequested;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Work in a branch, and messages that meet it. */
+@Tag("L8")
+@Tag("P3")
+@Tag("P5")
+@Tag("P7")
+@Tag("P10")
+@Tag("1.5")
 class BranchWorkTest {
 
     private static final String TOMBSTONE = "its tombstone stands, written earlier or by another instance";

@@ -22,9 +22,12 @@ import io.assent.protocol.participant.BranchEvent.PatienceEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the facts say when they are read late: another instance, or the horizon, was there before. */
+@Tag("P4")
+@Tag("P7")
 class LateFactsTest {
 
     private static final TransactionId T = BranchScript.id(Protocol.THREE_PHASE);

@@ -38,9 +38,16 @@ import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Table 1.7, one test for each cell. */
+@Tag("L8")
+@Tag("P1")
+@Tag("P2")
+@Tag("P4")
+@Tag("P11")
+@Tag("1.7")
 class MessageTableTest {
 
     private static final String OTHER_TOKEN =

@@ -43,9 +43,17 @@ import io.assent.protocol.participant.BranchEvent.RollbackEnded;
 import io.assent.protocol.participant.BranchEvent.TombstoneEnded;
 import io.assent.protocol.participant.BranchEvent.TombstoneResult;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rules that are not a cell of table 1.7: uncertain results, terms, look-ups, horizons. */
+@Tag("L2")
+@Tag("P1")
+@Tag("P2")
+@Tag("P4")
+@Tag("P5")
+@Tag("P6")
+@Tag("P7")
 class ParticipantBranchTest {
     @Nested
     class UncertainResults {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,10 @@ import org.junit.jupiter.api.Test;
  * facts only, nothing of the role. A failure names its seed and everything that happened up to it;
  * {@code -Dassent.property.seed} and {@code -Dassent.property.runs} choose others.
  */
+@Tag("P1")
+@Tag("P2")
+@Tag("P4")
+@Tag("1.7")
 class ParticipantPropertyTest {
 
     private static final long FIRST = Long.getLong("assent.property.seed", 1);

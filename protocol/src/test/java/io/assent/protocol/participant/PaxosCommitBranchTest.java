@@ -28,9 +28,12 @@ import io.assent.protocol.participant.BranchEvent.PeerAnswered;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Paxos Commit at a participant: two-phase commit without its shortcuts (Q7), and without three-phase commit's peers. */
+@Tag("Q5")
+@Tag("Q7")
 class PaxosCommitBranchTest {
 
     private static final TransactionId T = BranchScript.id(Protocol.PAXOS_COMMIT);

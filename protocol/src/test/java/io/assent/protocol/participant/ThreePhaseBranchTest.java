@@ -29,9 +29,19 @@ import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three-phase commit at a participant: the rows of table 1.7 that it adds, section 2, and its peers (section 4). */
+@Tag("1.7")
+@Tag("2")
+@Tag("F4")
+@Tag("V")
+@Tag("T1")
+@Tag("T2")
+@Tag("T3")
+@Tag("T4")
+@Tag("4")
 class ThreePhaseBranchTest {
 
     private static final TransactionId T = BranchScript.id(Protocol.THREE_PHASE);

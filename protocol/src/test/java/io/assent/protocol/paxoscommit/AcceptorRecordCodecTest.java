@@ -21,8 +21,10 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("3.1")
 class AcceptorRecordCodecTest {
 
     private static final List<AcceptorRecord> EVERY_KIND = List.of(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.Outcome;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -13,6 +14,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * I2, I5, I13 and I17 under random faults, and that each rule is needed for them. More seeds:
  * {@code -Dassent.acceptor.seeds=1000000}; how often each mutant is caught: {@code -Dassent.acceptor.mutants=2000}.
  */
+@Tag("Q6")
+@Tag("3.1")
+@Tag("3.3")
 class AcceptorSimulationTest {
 
     private static final int EVENTS = 300;

@@ -20,9 +20,12 @@ import io.assent.protocol.Births;
 import io.assent.protocol.paxoscommit.AcceptorReply.Reason;
 import java.util.List;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Table 3.1, a test for each sentence. */
+@Tag("Q5")
+@Tag("3.1")
 class AcceptorStateTest {
 
     private static AcceptorReply refused(long promised) {

@@ -26,9 +26,13 @@ import io.assent.protocol.paxoscommit.AcceptorReply.Reason;
 import io.assent.protocol.state.Horizon;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What concerns more than one transaction: whom it answers, the floor of FORGET, deletion, rounds. */
+@Tag("Q1")
+@Tag("Q6")
+@Tag("3.1")
 class AcceptorTest {
 
     private static final AcceptorRequest.Learned LEARNED = new AcceptorRequest.Learned(T);

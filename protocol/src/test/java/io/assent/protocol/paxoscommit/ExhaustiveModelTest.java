@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** No two outcomes can be told in any reachable state; without a rule they can. */
+@Tag("3.1")
+@Tag("3.3")
 class ExhaustiveModelTest {
 
     private static final List<Ballot> TWO_RECOVERIES = List.of(ballot(3), ballot(4));

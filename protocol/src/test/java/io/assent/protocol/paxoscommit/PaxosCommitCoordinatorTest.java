@@ -32,9 +32,14 @@ import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader's role under Paxos Commit: sections 3.2 and 3.3, Q3 to Q8. */
+@Tag("U2")
+@Tag("Q3")
+@Tag("Q4")
+@Tag("Q8")
 class PaxosCommitCoordinatorTest {
 
     private static final LogRecord.Learned COMMITTED = new LogRecord.Learned(

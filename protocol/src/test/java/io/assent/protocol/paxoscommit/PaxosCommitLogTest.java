@@ -33,9 +33,12 @@ import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.TransactionStatus;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the log tells the leader's role under Paxos Commit: its own records, and those of others. */
+@Tag("Q4")
+@Tag("Q8")
 class PaxosCommitLogTest {
 
     private static final LogRecord.Learned COMMITTED = new LogRecord.Learned(

@@ -26,9 +26,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Ballots, what a proposer may propose, and what is chosen. */
+@Tag("Q1")
+@Tag("Q3")
+@Tag("3.3")
 class ProposerTest {
 
     private static final AcceptorId STRANGER = new AcceptorId(A.replica(), A.incarnation() + 77);

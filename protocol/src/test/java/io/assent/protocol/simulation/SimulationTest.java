@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -26,6 +27,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code -Dassent.sim.seconds=600 -Dassent.sim.first=1000000}, or {@code -Dassent.sim.seeds=100000}.
  * {@code assent.sim.events} is how many events a run may have before it is healed.
  */
+@Tag("G2")
+@Tag("G4")
+@Tag("L1")
+@Tag("L9")
+@Tag("P11")
+@Tag("2")
+@Tag("V")
+@Tag("Q3")
 class SimulationTest {
 
     private static final String ONE_SEED = "assent.sim.seed";

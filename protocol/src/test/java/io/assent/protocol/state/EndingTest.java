@@ -22,9 +22,13 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.OpenTransaction.Phase;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How transactions end in the replicated state: ACKED, HEURISTIC and RESOLVED of section 0. */
+@Tag("G1")
+@Tag("G3")
+@Tag("1.9")
 class EndingTest {
 
     private static final TransactionId T = Births.born(5, 0);

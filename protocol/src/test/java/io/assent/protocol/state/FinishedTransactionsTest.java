@@ -20,9 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What stays of a finished transaction. */
+@Tag("1.4")
 class FinishedTransactionsTest {
 
     private static final List<MemberVote> MEMBERS = List.of(new MemberVote("a", Vote.YES));

@@ -27,11 +27,13 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.OutcomeReader.Status;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A group that is founded anew from a backup knows what the backup holds, and presumes nothing of the rest (D4). */
+@Tag("D4")
 class FoundedAnewTest {
 
     private static final long NEXT = Births.INCARNATION + 100;

@@ -28,11 +28,15 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The replicated state against {@link GroupModel}: every record in every standing in every term, then at random. */
+@Tag("G1")
+@Tag("G2")
+@Tag("G3")
 class GroupModelTest {
 
     private static final long BIRTH = 5;

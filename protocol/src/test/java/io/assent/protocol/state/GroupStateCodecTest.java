@@ -28,9 +28,11 @@ import io.assent.protocol.state.ApplyResult.Known;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The content of a snapshot. */
+@Tag("G2")
 class GroupStateCodecTest {
 
     private static TransactionId t(long sequence) {

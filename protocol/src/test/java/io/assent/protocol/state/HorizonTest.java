@@ -20,9 +20,16 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult.Known;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** FORGET (section 1.4) and FOUNDED (D3): what is not known any more. */
+@Tag("U4")
+@Tag("U5")
+@Tag("1.4")
+@Tag("D1")
+@Tag("D2")
+@Tag("D3")
 class HorizonTest {
 
     private static final TransactionId T = Births.born(5, 10);

@@ -18,9 +18,15 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.GroupState.KeyedBegin;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** D2: idempotency keys and the slots that own them. */
+@Tag("G3")
+@Tag("G5")
+@Tag("L7")
+@Tag("1.6")
+@Tag("D2")
 class KeyedBeginTest {
 
     private static final TransactionId T = Births.born(5, 0);

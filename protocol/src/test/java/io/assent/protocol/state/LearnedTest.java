@@ -17,9 +17,14 @@ import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the log keeps of transactions that acceptors decide, and of who the acceptors are. */
+@Tag("G4")
+@Tag("Q2")
+@Tag("Q3")
+@Tag("Q7")
 class LearnedTest {
 
     private static final TransactionId T = Births.born(5, 10, Protocol.PAXOS_COMMIT);

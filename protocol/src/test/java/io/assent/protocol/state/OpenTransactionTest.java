@@ -3,9 +3,11 @@ package io.assent.protocol.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Until when a leader that takes a transaction over waits (1.9): clocks of two nodes may be hours apart. */
+@Tag("1.9")
 class OpenTransactionTest {
 
     private static final long BEGUN = 5_000_000;

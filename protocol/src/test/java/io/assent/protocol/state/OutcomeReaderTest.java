@@ -25,9 +25,19 @@ import io.assent.protocol.state.OutcomeReader.BirthTable;
 import io.assent.protocol.state.OutcomeReader.Status;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** U1 to U5: "unknown means aborted" exactly where it is proven; and the answer for each branch. */
+@Tag("L2")
+@Tag("U1")
+@Tag("U2")
+@Tag("U3")
+@Tag("U4")
+@Tag("U5")
+@Tag("Q2")
+@Tag("Q4")
+@Tag("D3")
 class OutcomeReaderTest {
 
     private static final TransactionId T = Births.born(5, 10);

@@ -23,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
  * reader that takes one look in the wrong order would call it absent, and by U1 aborted.
  */
 @Timeout(120)
+@Tag("U1")
 class ReaderOrderTest {
 
     private static final int READERS = 3;

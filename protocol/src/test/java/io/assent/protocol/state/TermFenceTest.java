@@ -22,9 +22,13 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.OpenTransaction.Phase;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** G1, the term fence, and G5, the fact that each record is answered with. */
+@Tag("G1")
+@Tag("G5")
+@Tag("D3")
 class TermFenceTest {
 
     private static final long BIRTH = 5;

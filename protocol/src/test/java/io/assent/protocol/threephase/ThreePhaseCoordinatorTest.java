@@ -27,9 +27,12 @@ import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.TransactionStatus;
 import io.assent.protocol.states.Visits;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader's role of section 2: what it adds to the decision of two-phase commit. */
+@Tag("2")
+@Tag("V")
 class ThreePhaseCoordinatorTest {
 
     private static final long TERM = 5;

@@ -21,9 +21,12 @@ import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Table 1.2, row by row: a transaction that aborts. */
+@Tag("G5")
+@Tag("1.2")
 class AbortTableTest {
 
     @Test

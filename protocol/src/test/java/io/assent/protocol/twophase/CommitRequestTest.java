@@ -19,9 +19,13 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.Phase;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the set means that a commit request names (rules L2 and L8). */
+@Tag("L2")
+@Tag("L8")
+@Tag("1.2")
 class CommitRequestTest {
 
     private static final Member C = Member.of("c", "http://c");

@@ -25,9 +25,15 @@ import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Table 1.2, row by row: a transaction whose decision is dispatched, and one that commits. */
+@Tag("G5")
+@Tag("L4")
+@Tag("L6")
+@Tag("L7")
+@Tag("1.2")
 class DecisionTableTest {
 
     // DECIDING

@@ -19,9 +19,11 @@ import io.assent.protocol.state.BirthMark;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** L7: records of an earlier leader, which were on their way, end what a leader still tells. */
+@Tag("L7")
 class EndedElsewhereTest {
 
     private static final LogRecord ACKED = new LogRecord.Acknowledged(T, List.of("a", "b"));

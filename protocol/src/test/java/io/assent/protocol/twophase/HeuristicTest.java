@@ -19,9 +19,11 @@ import io.assent.protocol.state.HeuristicOutcome;
 import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Outcomes that participants report of their own (sections 1.9 and 0). */
+@Tag("1.9")
 class HeuristicTest {
 
     @Test

@@ -24,9 +24,12 @@ import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The intent log of section 1.6, and keyed begins. */
+@Tag("L9")
+@Tag("1.6")
 class IntentModeTest {
 
     // OFF

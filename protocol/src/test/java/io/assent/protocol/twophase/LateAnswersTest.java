@@ -22,11 +22,16 @@ import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The log answers ENROLL when the leader is already further: records have no order among each other (rule G4). */
+@Tag("G4")
+@Tag("G5")
+@Tag("L7")
+@Tag("D2")
 class LateAnswersTest {
 
     private static final String KEY = "k";

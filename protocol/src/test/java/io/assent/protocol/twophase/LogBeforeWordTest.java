@@ -28,12 +28,17 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Rules L3, L4, L6 and L7 over anything that may happen to a transaction: random events in any order, with any fact
  * that a log may answer, and what the leader says after each.
  */
+@Tag("L3")
+@Tag("L4")
+@Tag("L6")
+@Tag("L7")
 class LogBeforeWordTest {
 
     private static final long TERM = 5;

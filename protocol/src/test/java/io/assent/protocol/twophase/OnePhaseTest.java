@@ -24,9 +24,13 @@ import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The one-phase commit of section 1.5. */
+@Tag("L4")
+@Tag("L6")
+@Tag("1.5")
 class OnePhaseTest {
 
     private static final Member SOLE =

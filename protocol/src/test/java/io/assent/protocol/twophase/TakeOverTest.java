@@ -24,9 +24,14 @@ import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Table 1.3: what a new leader does with what it finds in the log. */
+@Tag("L3")
+@Tag("L9")
+@Tag("1.3")
+@Tag("1.5")
 class TakeOverTest {
 
     private static final long NEW_TERM = BIRTH_TERM + 2;

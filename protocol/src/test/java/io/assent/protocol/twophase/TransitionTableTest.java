@@ -23,9 +23,12 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Table 1.2, row by row: a transaction at its own leader until its decision is dispatched. */
+@Tag("L3")
+@Tag("1.2")
 class TransitionTableTest {
 
     // ACTIVE

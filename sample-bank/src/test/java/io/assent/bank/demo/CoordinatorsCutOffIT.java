@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one bank, and around a follower together with one bank. The side of the majority goes on; the other one says what it can
  * prove, and nothing else. The clients reach both sides all the time.
  */
+@Tag("U5")
 class CoordinatorsCutOffIT {
 
     /** Of a branch in doubt, and of whom it asked in vain. */

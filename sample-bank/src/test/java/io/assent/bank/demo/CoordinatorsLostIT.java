@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * without them, and tells the other bank; who has not voted lets the other abort. Only what both banks have prepared, and
  * neither knows the decision of, waits for a coordinator.
  */
+@Tag("V")
 class CoordinatorsLostIT {
 
     private static final int TIMES = 2;

@@ -32,10 +32,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An acceptor lets go of what the log has learned and forgotten (Q6), and of nothing else. */
+@Tag("Q6")
 class AcceptorUpkeepTest {
 
     private static final Registered J = new Registered(List.of(new Address("a", "http://a")));

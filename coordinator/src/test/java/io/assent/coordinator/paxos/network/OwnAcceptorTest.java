@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rule Q1: which storage a node serves, and when it must not. */
+@Tag("Q1")
 class OwnAcceptorTest {
 
     private static final AcceptorId OTHER = new AcceptorId("n1", 0xab);

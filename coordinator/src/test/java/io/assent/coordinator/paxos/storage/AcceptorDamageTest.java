@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What is done to the files between two lives. The storage has forty frames that were answered for, then one of ten
  * votes that was written, and answered for or not: {@code before} has the watermark of the time before it.
  */
+@Tag("Q1")
 class AcceptorDamageTest {
 
     private static final int SINGLE = 40;

@@ -33,10 +33,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Writes, fsyncs and disks that fail: nothing is answered that is not on the disk, and nothing afterwards. */
+@Tag("3.1")
 class AcceptorFailureTest {
 
     @TempDir

@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kill -9} of a process in the middle of its writes, again and again over the same files. */
+@Tag("3.1")
 class AcceptorKillTest {
 
     private static final int KILLS = Integer.getInteger("assent.acceptor.kills", 5);
