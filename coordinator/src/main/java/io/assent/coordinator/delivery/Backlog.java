@@ -29,7 +29,7 @@ final class Backlog {
     private final int capacity;
     private final long abortLifetime;
     private final IntervalFunction rests;
-    private final Map<Branch, Pending> newest = new HashMap<>();
+    private final Map<BranchKey, Pending> newest = new HashMap<>();
     private final LinkedHashSet<Pending> ready = new LinkedHashSet<>();
     private final TreeSet<Pending> resting =
             new TreeSet<>(Comparator.comparingLong((Pending p) -> p.restsUntil).thenComparing(p -> p.number));
@@ -37,7 +37,7 @@ final class Backlog {
     private long taken;
 
     /** The identity by which messages replace each other and replies are matched. */
-    record Branch(TransactionId transaction, String branch) {}
+    record BranchKey(TransactionId transaction, String branch) {}
 
     /** One message of the backlog. */
     static final class Pending {
@@ -71,8 +71,8 @@ final class Backlog {
             return listener;
         }
 
-        Branch branch() {
-            return new Branch(message().transaction(), message().branch());
+        BranchKey branch() {
+            return new BranchKey(message().transaction(), message().branch());
         }
 
         /** Whether its listener does not want to hear of it any more. */
@@ -156,7 +156,7 @@ final class Backlog {
      */
     boolean offer(Outbound outbound, Listener listener, long now) {
         Message message = outbound.message();
-        Branch branch = new Branch(message.transaction(), message.branch());
+        BranchKey branch = new BranchKey(message.transaction(), message.branch());
         Pending known = newest.get(branch);
         boolean same = known != null && known.listener == listener && known.outbound.equals(outbound);
         if (same) {
@@ -263,7 +263,7 @@ final class Backlog {
     }
 
     /** Takes away what a listener has given for one branch; if it is under way, it does not come back. */
-    void withdraw(Branch branch, Listener listener) {
+    void withdraw(BranchKey branch, Listener listener) {
         Pending pending = newest.get(branch);
         if (pending != null && pending.listener == listener) {
             newest.remove(branch);

@@ -1,6 +1,6 @@
 package io.assent.coordinator.delivery;
 
-import io.assent.coordinator.delivery.Backlog.Branch;
+import io.assent.coordinator.delivery.Backlog.BranchKey;
 import io.assent.coordinator.delivery.Backlog.Pending;
 import io.assent.coordinator.leader.Delivery.Listener;
 import io.assent.coordinator.leader.Delivery.Outbound;
@@ -128,7 +128,7 @@ final class Lane {
 
     /** Takes away a message that a listener has given, or a newer one of its branch. */
     synchronized void withdraw(Message message, Listener listener) {
-        backlog.withdraw(new Branch(message.transaction(), message.branch()), listener);
+        backlog.withdraw(new BranchKey(message.transaction(), message.branch()), listener);
     }
 
     /**
@@ -237,8 +237,9 @@ final class Lane {
     }
 
     private void arrived(Exchange exchange, DeliveryResult answer) {
-        Map<Branch, Reply> replies = new HashMap<>();
-        answer.replies().forEach(reply -> replies.putIfAbsent(new Branch(reply.transaction(), reply.branch()), reply));
+        Map<BranchKey, Reply> replies = new HashMap<>();
+        answer.replies()
+                .forEach(reply -> replies.putIfAbsent(new BranchKey(reply.transaction(), reply.branch()), reply));
         List<Runnable> news = new ArrayList<>();
         long now = now();
         synchronized (this) {

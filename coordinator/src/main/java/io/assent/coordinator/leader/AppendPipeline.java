@@ -27,8 +27,8 @@ final class AppendPipeline {
     /** How long records collect at most while an earlier batch is under way. */
     private static final long COLLECTING_MILLIS = 2;
 
-    /** How long a record that nobody waits for looks for company. */
-    private static final long COMPANY_MILLIS = 20;
+    /** How long a record that nobody waits for waits for others. */
+    private static final long LINGER_MILLIS = 20;
 
     private static final long NOT_SEEN = -1;
     private static final long REFUSAL_PAUSE_MILLIS = 10;
@@ -102,7 +102,7 @@ final class AppendPipeline {
         if (pending.size() < MAX_RECORDS) {
             ready = someoneWaits
                     ? inFlight.isEmpty() ? 0 : lastFlush + COLLECTING_MILLIS
-                    : pendingSince + COMPANY_MILLIS;
+                    : pendingSince + LINGER_MILLIS;
         }
         return Math.max(ready, pausedUntil);
     }

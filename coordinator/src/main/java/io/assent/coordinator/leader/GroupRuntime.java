@@ -282,8 +282,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public void applied(Log.BatchId id, long index, long term, List<ApplyResult> facts) {
-        mailbox.post(new Notification.Applied(id, index, term, facts));
+    public void applied(Log.BatchId id, long index, long term, List<ApplyResult> results) {
+        mailbox.post(new Notification.Applied(id, index, term, results));
     }
 
     @Override

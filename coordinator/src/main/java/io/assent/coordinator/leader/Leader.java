@@ -172,7 +172,7 @@ final class Leader {
             case Notification.Unknown r -> pipeline.again(batch, true, context.now());
             case Notification.Applied applied -> {
                 for (int i = 0; i < batch.records().size(); i++) {
-                    applied(batch.records().get(i), applied.facts().get(i));
+                    applied(batch.records().get(i), applied.results().get(i));
                 }
                 batch.barriers()
                         .forEach(
@@ -181,32 +181,32 @@ final class Leader {
         }
     }
 
-    private void applied(LogRecord record, ApplyResult fact) {
+    private void applied(LogRecord record, ApplyResult result) {
         if (!(record instanceof LogRecord.OfTransaction ofTransaction)) {
             return;
         }
         TransactionTable.Entry entry = table.concernedBy(ofTransaction);
-        answers.applied(record, fact, entry);
+        answers.applied(record, result, entry);
         if (entry != null) {
-            resolutions.note(record, fact, entry.timeline(), context.now());
-            applied(entry, ofTransaction, fact);
+            resolutions.note(record, result, entry.timeline(), context.now());
+            applied(entry, ofTransaction, result);
             if (record instanceof LogRecord.HeuristicResolved && !table.contains(ofTransaction.transaction())) {
                 context.settings().archive().add(entry.show(), entry.timeline()::read);
             }
         }
-        Request.Resolve told = resolutions.applied(record, fact);
+        Request.Resolve told = resolutions.applied(record, result);
         if (told != null) {
             handle(told);
         }
     }
 
-    private void applied(TransactionTable.Entry entry, LogRecord.OfTransaction record, ApplyResult fact) {
+    private void applied(TransactionTable.Entry entry, LogRecord.OfTransaction record, ApplyResult result) {
         CompletableFuture<LeaderAnswer> begun = entry.begun();
         entry.tellWhenBegun(null);
         OpenTransaction standing = state().open(record.transaction());
-        driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, fact, standing), context.now()));
+        driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, result, standing), context.now()));
         if (begun != null) {
-            begun.complete(stateAnswers.keyedBegin(entry, fact));
+            begun.complete(stateAnswers.keyedBegin(entry, result));
         }
     }
 

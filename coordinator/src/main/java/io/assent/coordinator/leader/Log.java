@@ -99,8 +99,8 @@ public interface Log {
      * <p>Implementations return at once and never throw.
      */
     interface Listener {
-        /** An own batch was applied on this replica; facts are in the order of its records. */
-        void applied(BatchId id, long index, long term, List<ApplyResult> facts);
+        /** An own batch was applied on this replica; results are in the order of its records. */
+        void applied(BatchId id, long index, long term, List<ApplyResult> results);
 
         /** An own batch was surely not appended. */
         void refused(BatchId id);

@@ -13,7 +13,7 @@ sealed interface Notification {
         Log.BatchId batch();
     }
 
-    record Applied(Log.BatchId batch, long index, long term, List<ApplyResult> facts) implements OfBatch {}
+    record Applied(Log.BatchId batch, long index, long term, List<ApplyResult> results) implements OfBatch {}
 
     record Refused(Log.BatchId batch) implements OfBatch {}
 

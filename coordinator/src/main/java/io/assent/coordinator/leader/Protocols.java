@@ -34,9 +34,14 @@ final class Protocols {
     }
 
     Protocols(CommitProtocol paxosCommit) {
-        all.put(Protocol.TWO_PHASE, new OfLog(TwoPhaseCoordinator::begin, TwoPhaseCoordinator::takeOver));
-        all.put(Protocol.THREE_PHASE, new OfLog(ThreePhaseCoordinator::begin, ThreePhaseCoordinator::takeOver));
-        all.put(Protocol.PAXOS_COMMIT, paxosCommit);
+        for (Protocol protocol : Protocol.values()) {
+            CommitProtocol driven = switch (protocol) {
+                case TWO_PHASE -> new OfLog(TwoPhaseCoordinator::begin, TwoPhaseCoordinator::takeOver);
+                case THREE_PHASE -> new OfLog(ThreePhaseCoordinator::begin, ThreePhaseCoordinator::takeOver);
+                case PAXOS_COMMIT -> paxosCommit;
+            };
+            all.put(protocol, driven);
+        }
     }
 
     CommitProtocol of(Protocol protocol) {

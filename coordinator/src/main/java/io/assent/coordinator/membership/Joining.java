@@ -122,38 +122,38 @@ public final class Joining {
     }
 
     private void settle(Log log, @Nullable String replica) {
-        Step step = new Step(log.state().group(), replica);
+        MembersRequest request = new MembersRequest(log.state().group(), replica);
         RetryTemplate attempts = new RetryTemplate(RetryPolicy.builder()
                 .maxRetries(Long.MAX_VALUE)
                 .timeout(PATIENCE)
                 .delay(PAUSE)
                 .build());
         try {
-            MembersForm settled = attempts.execute(step::take);
-            LOG.info("group={} has the replicas {}", step.group, settled == null ? List.of() : settled.members());
+            MembersForm settled = attempts.execute(request::send);
+            LOG.info("group={} has the replicas {}", request.group, settled == null ? List.of() : settled.members());
         } catch (RetryException e) {
             throw new StartupRefusedException(
-                    "This node could not " + (replica == null ? "leave" : "come into") + " group " + step.group + ": "
-                            + step.obstacle + ".",
+                    "This node could not " + (replica == null ? "leave" : "come into") + " group " + request.group
+                            + ": " + request.obstacle + ".",
                     WAIT_AND_START,
                     e);
         }
     }
 
     /** One thing to have done, by whichever node answers. */
-    private final class Step {
+    private final class MembersRequest {
         private final int group;
         private final byte[] question;
         private Iterator<String> urls = List.<String>of().iterator();
         private String obstacle = "it was not asked";
 
-        Step(int group, @Nullable String replica) {
+        MembersRequest(int group, @Nullable String replica) {
             this.group = group;
             this.question =
                     json.writeValueAsBytes(new ReplicaForm(group, layout.self().id(), replica));
         }
 
-        MembersForm take() throws IOException {
+        MembersForm send() throws IOException {
             if (!urls.hasNext()) {
                 urls = others().iterator();
             }

@@ -303,13 +303,13 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     }
 
     @Override
-    public void applied(LogEntry entry, TermIndex at, List<ApplyResult> facts) {
+    public void applied(LogEntry entry, TermIndex at, List<ApplyResult> results) {
         PendingBatch batch = submitter.settle(entry);
         if (batch != null) {
             appends.record(System.nanoTime() - batch.since(), TimeUnit.NANOSECONDS);
             Listener told = listener;
             if (told != null) {
-                told.applied(batch.id(), at.getIndex(), at.getTerm(), facts);
+                told.applied(batch.id(), at.getIndex(), at.getTerm(), results);
             }
         }
     }

@@ -58,8 +58,8 @@ final class GroupStateMachine extends BaseStateMachine {
         @Nullable
         PendingBatch requested(RaftClientRequest request);
 
-        /** An entry was applied, with these facts in the order of its records. */
-        void applied(LogEntry entry, TermIndex at, List<ApplyResult> facts);
+        /** An entry was applied, with these results in the order of its records. */
+        void applied(LogEntry entry, TermIndex at, List<ApplyResult> results);
 
         /** This replica leads, and its own first entry of this term is applied. */
         void ready(long term);
@@ -197,9 +197,9 @@ final class GroupStateMachine extends BaseStateMachine {
         LogEntry entry = LogEntry.ofBytes(content);
         GroupState present = state;
         long author = entry.term() == LogEntry.UNTOLD ? at.getTerm() : entry.term();
-        List<ApplyResult> facts = present.apply(entry.records(), author, at.getTerm());
+        List<ApplyResult> results = present.apply(entry.records(), author, at.getTerm());
         updateLastAppliedTermIndex(at);
-        hooks.applied(entry, at, Collections.unmodifiableList(facts));
+        hooks.applied(entry, at, Collections.unmodifiableList(results));
     }
 
     /** An entry of the engine's own was applied; also called on the applying thread. */

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * The content of one entry of the log: a header that says which process handed the batch over, and its records. The
- * header only routes the facts back to whoever waits for them; of it, what is applied depends on the term alone (G2).
+ * header only routes the results back to whoever waits for them; of it, what is applied depends on the term alone (G2).
  *
  * @param origin the process that handed the batch over
  * @param batch its number there

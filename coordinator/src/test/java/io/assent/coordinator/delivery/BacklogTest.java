@@ -156,8 +156,8 @@ class BacklogTest {
         assertThat(backlog.waiting()).isZero();
     }
 
-    private static Backlog.Branch branchOf(Message message) {
-        return new Backlog.Branch(message.transaction(), message.branch());
+    private static Backlog.BranchKey branchOf(Message message) {
+        return new Backlog.BranchKey(message.transaction(), message.branch());
     }
 
     @Test

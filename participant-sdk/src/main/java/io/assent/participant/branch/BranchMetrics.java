@@ -45,7 +45,7 @@ public final class BranchMetrics implements MeterBinder {
                 .tags(tags)
                 .register(registry);
         for (Notice notice : Notice.values()) {
-            FunctionCounter.builder("assent.participant.notices", notices, board -> board.count(notice))
+            FunctionCounter.builder("assent.participant.notices", notices, counters -> counters.count(notice))
                     .description("Messages and outcomes that were out of the ordinary")
                     .tags(tags.and("kind", notice.name().toLowerCase(Locale.ROOT), "alert", "" + notice.isAlert()))
                     .register(registry);

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 public final class MessageHandler implements ParticipantMessages, AutoCloseable {
 
     /** How long after the first result others are waited for. */
-    private static final Duration COMPANY = Duration.ofMillis(20);
+    private static final Duration LINGER = Duration.ofMillis(20);
 
     /** How long a request is kept waiting for its first result. */
     private static final Duration PATIENCE = Duration.ofSeconds(9);
@@ -156,7 +156,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
         CompletableFuture<?>[] all = results.toArray(CompletableFuture[]::new);
         if (await(CompletableFuture.anyOf(all), PATIENCE)) {
-            await(CompletableFuture.allOf(all), COMPANY);
+            await(CompletableFuture.allOf(all), LINGER);
         }
     }
 

@@ -37,9 +37,9 @@ final class H2Guard implements DatabaseGuard {
 
     /** What is done while nobody else ends a transaction. */
     @FunctionalInterface
-    private interface Step {
+    private interface JdbcCall {
         @Nullable
-        Object take() throws Throwable;
+        Object run() throws Throwable;
     }
 
     @Override
@@ -130,10 +130,10 @@ final class H2Guard implements DatabaseGuard {
         });
     }
 
-    private @Nullable Object alone(Step step) throws Throwable {
+    private @Nullable Object alone(JdbcCall call) throws Throwable {
         turn.lock();
         try {
-            return step.take();
+            return call.run();
         } finally {
             turn.unlock();
         }

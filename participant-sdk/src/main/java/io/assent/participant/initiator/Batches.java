@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.initiator.BatchCollector.Waiting;
-import io.assent.participant.initiator.CoordinatorHttp.Answer;
+import io.assent.participant.initiator.CoordinatorHttp.Response;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.TransactionView;
@@ -59,7 +59,7 @@ final class Batches {
      * @throws NoAnswerException when the answer is missing or may change with a repetition
      * @throws CoordinatorRefusedException when the coordinator refuses for good
      */
-    Answer<TransactionView> send(URI coordinator, BatchRequest.Item item) {
+    Response<TransactionView> send(URI coordinator, BatchRequest.Item item) {
         Line line = lines.computeIfAbsent(coordinator, Line::new);
         String url = coordinator + item.path();
         try {
@@ -75,9 +75,9 @@ final class Batches {
         }
     }
 
-    private static Answer<TransactionView> read(BatchAnswer answer, String url) {
+    private static Response<TransactionView> read(BatchAnswer answer, String url) {
         if (answer.transaction() != null) {
-            return new Answer<>(answer.transaction(), CoordinatorHttp.url(answer.leader()));
+            return new Response<>(answer.transaction(), CoordinatorHttp.url(answer.leader()));
         }
         if (answer.problem() != null) {
             throw CoordinatorHttp.refusal(HttpMethod.POST, URI.create(url), answer.problem(), answer.retryAfter());

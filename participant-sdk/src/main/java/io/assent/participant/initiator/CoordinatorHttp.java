@@ -121,15 +121,15 @@ final class CoordinatorHttp {
      * @param body what it says
      * @param leader who leads the group, where the answer tells
      */
-    record Answer<T>(T body, Optional<URI> leader) {
+    record Response<T>(T body, Optional<URI> leader) {
 
-        static <T> Answer<T> of(T body) {
-            return new Answer<>(body, Optional.empty());
+        static <T> Response<T> of(T body) {
+            return new Response<>(body, Optional.empty());
         }
 
         /** The same answer, read as another thing. */
-        <U> Answer<U> as(U other) {
-            return new Answer<>(other, leader);
+        <U> Response<U> as(U other) {
+            return new Response<>(other, leader);
         }
     }
 
@@ -140,7 +140,7 @@ final class CoordinatorHttp {
      * @throws NoAnswerException when the answer is missing or may change with a repetition
      * @throws CoordinatorRefusedException when the coordinator refuses for good
      */
-    <T> Answer<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
+    <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
         HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
         CompletableFuture<HttpResponse<byte[]>> exchange =
                 client(url).sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
@@ -174,7 +174,7 @@ final class CoordinatorHttp {
         }
     }
 
-    private static <T> Answer<T> read(HttpMethod method, HttpResponse<byte[]> response, Class<T> type) {
+    private static <T> Response<T> read(HttpMethod method, HttpResponse<byte[]> response, Class<T> type) {
         if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
             throw refusal(method, response.uri(), problem(response), header(response, HttpHeaders.RETRY_AFTER));
         }
@@ -182,7 +182,7 @@ final class CoordinatorHttp {
         if (body == null) {
             throw new NoAnswerException(response.uri() + ": an empty answer", Duration.ZERO, null);
         }
-        return new Answer<>(body, url(header(response, Headers.LEADER)));
+        return new Response<>(body, url(header(response, Headers.LEADER)));
     }
 
     private static <T> @Nullable T body(HttpResponse<byte[]> response, Class<T> type) {

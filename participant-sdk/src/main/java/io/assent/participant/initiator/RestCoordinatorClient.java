@@ -6,8 +6,8 @@ import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
-import io.assent.participant.initiator.CoordinatorHttp.Answer;
-import io.assent.participant.initiator.Persistence.Patience;
+import io.assent.participant.initiator.CoordinatorHttp.Response;
+import io.assent.participant.initiator.CoordinatorRetry.Patience;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
@@ -171,7 +171,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     /** The transaction, if its outcome is known by now; a coordinator that has waited in vain answers 202 without. */
-    private static Answer<TransactionView> decided(Answer<TransactionView> answer) {
+    private static Response<TransactionView> decided(Response<TransactionView> answer) {
         if (answer.body().outcome() == null) {
             throw NoAnswerException.notYet("it is not decided yet");
         }
@@ -235,7 +235,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
             } catch (CoordinatorRefusedException e) {
                 ProblemType type = e.type().orElse(null);
                 if (type == ProblemType.ALREADY_COMMITTED) {
-                    return Answer.of(Outcome.COMMITTED);
+                    return Response.of(Outcome.COMMITTED);
                 }
                 throw type == ProblemType.EXPIRED ? expired(transaction, e) : e;
             }
@@ -287,7 +287,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      */
     public void requireLeaders(Deadline until) {
         available("name every leader", Coordinators.ANY_GROUP, new Patience(until, Duration.ZERO), at -> {
-            Answer<ClusterView> answer = clusterAt(at);
+            Response<ClusterView> answer = clusterAt(at);
             if (answer.body().groups().stream().anyMatch(group -> group.leader() == null)) {
                 throw new NoAnswerException(at + ": a group has no leader", Duration.ZERO, null);
             }
@@ -300,8 +300,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return votesAreTaken;
     }
 
-    private Answer<ClusterView> clusterAt(URI coordinator) {
-        Answer<ClusterView> answer = get(coordinator, "/v1/cluster", ClusterView.class);
+    private Response<ClusterView> clusterAt(URI coordinator) {
+        Response<ClusterView> answer = get(coordinator, "/v1/cluster", ClusterView.class);
         votesAreTaken = !"ignore".equals(answer.body().handedOverVotes());
         coordinators.published(answer.body().nodes().stream()
                 .map(node -> URI.create(node.url()))
@@ -309,11 +309,11 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return answer;
     }
 
-    private <T> Answer<T> get(URI at, String path, Class<T> type) {
+    private <T> Response<T> get(URI at, String path, Class<T> type) {
         return http.send(HttpMethod.GET, URI.create(at + path), null, type);
     }
 
-    private <T> T available(String what, int group, Patience patience, Function<URI, Answer<T>> request) {
+    private <T> T available(String what, int group, Patience patience, Function<URI, Response<T>> request) {
         try {
             return persistently(group, patience, request);
         } catch (NoAnswerException e) {
@@ -324,7 +324,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         }
     }
 
-    private <T> T outcome(TransactionId transaction, Deadline until, Function<URI, Answer<T>> request) {
+    private <T> T outcome(TransactionId transaction, Deadline until, Function<URI, Response<T>> request) {
         try {
             return persistently(transaction.group(), Patience.until(until), request);
         } catch (NoAnswerException e) {
@@ -332,9 +332,9 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         }
     }
 
-    private <T> T persistently(int group, Patience patience, Function<URI, Answer<T>> request) {
-        return Persistence.ask(coordinators, group, patience, at -> {
-            Answer<T> answer = request.apply(at);
+    private <T> T persistently(int group, Patience patience, Function<URI, Response<T>> request) {
+        return CoordinatorRetry.ask(coordinators, group, patience, at -> {
+            Response<T> answer = request.apply(at);
             answer.leader().ifPresent(leader -> noteLeader(group, at, leader));
             return answer.body();
         });

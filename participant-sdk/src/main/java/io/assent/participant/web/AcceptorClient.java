@@ -59,8 +59,8 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
     private volatile Deadline nextWord = Deadline.in(Duration.ZERO);
 
-    // The monitor guards these, and what votes and lanes change; nothing blocks under it.
-    private final Map<AcceptorList.Entry, Lane> lanes = new HashMap<>();
+    // The monitor guards these, and what votes and queues change; nothing blocks under it.
+    private final Map<AcceptorList.Entry, VoteQueue> queues = new HashMap<>();
     private int onTheirWay;
     private boolean closed;
 
@@ -130,7 +130,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private record Target(AcceptorList.Entry acceptor, URI votes) {}
 
     /** Votes for one acceptor; it exists as long as there are any. */
-    private static final class Lane {
+    private static final class VoteQueue {
         private final Deque<CastVote> waiting = new ArrayDeque<>();
         private int requests;
     }
@@ -181,18 +181,18 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
             return;
         }
         vote.awaited++;
-        Lane lane = lanes.computeIfAbsent(target.acceptor(), unused -> new Lane());
-        lane.waiting.add(vote);
-        if (lane.requests < REQUESTS_AT_ONCE) {
-            lane.requests++;
-            threads.execute(() -> serve(target, lane));
+        VoteQueue queue = queues.computeIfAbsent(target.acceptor(), unused -> new VoteQueue());
+        queue.waiting.add(vote);
+        if (queue.requests < REQUESTS_AT_ONCE) {
+            queue.requests++;
+            threads.execute(() -> serve(target, queue));
         }
     }
 
-    private void serve(Target target, Lane lane) {
-        for (List<CastVote> batch = next(target, lane); !batch.isEmpty(); batch = next(target, lane)) {
+    private void serve(Target target, VoteQueue queue) {
+        for (List<CastVote> batch = next(target, queue); !batch.isEmpty(); batch = next(target, queue)) {
             answered(
-                    lane,
+                    queue,
                     batch,
                     send(target, batch.stream().map(vote -> vote.form).toList()));
         }
@@ -223,31 +223,31 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     }
 
     /** The votes of the next request; none when nothing waits, and then this thread's place is free. */
-    private synchronized List<CastVote> next(Target target, Lane lane) {
+    private synchronized List<CastVote> next(Target target, VoteQueue queue) {
         List<CastVote> batch = new ArrayList<>();
         int bytes = 0;
-        for (CastVote vote = lane.waiting.peek();
+        for (CastVote vote = queue.waiting.peek();
                 vote != null
                         && batch.size() < MOST_IN_REQUEST
                         && (batch.isEmpty() || bytes + vote.size <= MOST_BYTES_IN_REQUEST);
-                vote = lane.waiting.peek()) {
+                vote = queue.waiting.peek()) {
             bytes += vote.size;
-            batch.add(lane.waiting.remove());
+            batch.add(queue.waiting.remove());
         }
-        if (batch.isEmpty() && --lane.requests == 0) {
-            lanes.remove(target.acceptor(), lane);
+        if (batch.isEmpty() && --queue.requests == 0) {
+            queues.remove(target.acceptor(), queue);
         }
         return batch;
     }
 
     /** An acceptor that gives no answer has none for those either that wait for it: they need not wait so long. */
-    private void answered(Lane lane, List<CastVote> batch, Optional<VotesAnswerForm> answer) {
+    private void answered(VoteQueue queue, List<CastVote> batch, Optional<VotesAnswerForm> answer) {
         Set<Name> accepted = answer.map(AcceptorClient::accepted).orElse(Set.of());
         synchronized (this) {
             List<CastVote> over = new ArrayList<>(batch);
             if (answer.isEmpty()) {
-                over.addAll(lane.waiting);
-                lane.waiting.clear();
+                over.addAll(queue.waiting);
+                queue.waiting.clear();
             }
             for (CastVote vote : over) {
                 if (!accepted.contains(vote.name())) {

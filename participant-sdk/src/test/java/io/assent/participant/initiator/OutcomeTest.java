@@ -98,10 +98,10 @@ class OutcomeTest extends InitiatorFixture {
             coordinator.onBegin(problem(ProblemType.OVERLOADED));
             CoordinatorHttp http = new CoordinatorHttp(null, Duration.ofSeconds(30), Duration.ofSeconds(30));
 
-            assertThatThrownBy(() -> Persistence.ask(
+            assertThatThrownBy(() -> CoordinatorRetry.ask(
                             known,
                             0,
-                            Persistence.Patience.until(soon()),
+                            CoordinatorRetry.Patience.until(soon()),
                             at -> http.send(
                                     HttpMethod.POST, at.resolve("/v1/transactions"), BEGIN, TransactionView.class)))
                     .hasMessageContaining("429");
@@ -153,15 +153,16 @@ class OutcomeTest extends InitiatorFixture {
             Coordinators asked = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
             int[] rounds = new int[1];
 
-            String answer = Persistence.ask(asked, 0, new Persistence.Patience(later(), Duration.ZERO), coordinator -> {
-                if (coordinator.getHost().equals("gone")) {
-                    throw new NoAnswerException("gone", Duration.ZERO, new ConnectException());
-                }
-                if (++rounds[0] < 4) {
-                    throw new NoAnswerException("no leader", Duration.ZERO, null);
-                }
-                return "elected";
-            });
+            String answer = CoordinatorRetry.ask(
+                    asked, 0, new CoordinatorRetry.Patience(later(), Duration.ZERO), coordinator -> {
+                        if (coordinator.getHost().equals("gone")) {
+                            throw new NoAnswerException("gone", Duration.ZERO, new ConnectException());
+                        }
+                        if (++rounds[0] < 4) {
+                            throw new NoAnswerException("no leader", Duration.ZERO, null);
+                        }
+                        return "elected";
+                    });
 
             assertThat(answer).isEqualTo("elected");
         }

@@ -88,22 +88,22 @@ public final class Acceptor {
         return new Step(step.record(), step.reply());
     }
 
-    /** Q6: below a floor only the ballot of the seal comes through, below the horizon nothing does. */
+    /** Q6: under a seal only its ballot comes through, below the horizon nothing does. */
     private @Nullable Step belowFloor(AcceptorRequest.OfTransaction request) {
         TransactionId id = request.transaction();
         if (!(request instanceof AcceptorRequest.Learned) && isForgotten(id)) {
             return rejected(id, Reason.FORGOTTEN);
         }
-        Ballot floor = floor(id);
+        Ballot sealed = ballotOfSeals(id);
         return switch (request) {
-            case AcceptorRequest.VoteBundle ignored when !floor.isZero() -> rejected(id, Reason.SEALED);
+            case AcceptorRequest.VoteBundle ignored when !sealed.isZero() -> rejected(id, Reason.SEALED);
             case AcceptorRequest.Phase1a r
-            when !floor.isZero() && r.ballot().isAbove(floor) -> rejected(id, Reason.SEALED);
-            case AcceptorRequest.Phase1a r when floor.isAbove(r.ballot()) -> refused(id, floor);
+            when !sealed.isZero() && r.ballot().isAbove(sealed) -> rejected(id, Reason.SEALED);
+            case AcceptorRequest.Phase1a r when sealed.isAbove(r.ballot()) -> refused(id, sealed);
             case AcceptorRequest.Phase2a r
-            when floor.isAbove(r.ballot()) ->
+            when sealed.isAbove(r.ballot()) ->
                 unchanged(new AcceptorReply.Refused(
-                        id, Ballot.max(floor, state(id).promised())));
+                        id, Ballot.max(sealed, state(id).promised())));
             default -> null;
         };
     }
@@ -162,9 +162,9 @@ public final class Acceptor {
         return new Step(null, reply);
     }
 
-    private Step refused(TransactionId id, Ballot floor) {
+    private Step refused(TransactionId id, Ballot sealed) {
         return unchanged(
-                new AcceptorReply.Refused(id, Ballot.max(floor, state(id).promised())));
+                new AcceptorReply.Refused(id, Ballot.max(sealed, state(id).promised())));
     }
 
     private static Step rejected(TransactionId id, Reason reason) {
@@ -251,11 +251,11 @@ public final class Acceptor {
     }
 
     /** The ballot that seals promised for the transaction, 0 when none covers it. */
-    private Ballot floor(TransactionId id) {
-        Ballot floor = Ballot.ZERO;
+    private Ballot ballotOfSeals(TransactionId id) {
+        Ballot sealed = Ballot.ZERO;
         for (AcceptorRequest.Seal seal : seals) {
-            floor = seal.covers(id) ? Ballot.max(floor, seal.ballot()) : floor;
+            sealed = seal.covers(id) ? Ballot.max(sealed, seal.ballot()) : sealed;
         }
-        return floor;
+        return sealed;
     }
 }

@@ -45,7 +45,7 @@ public sealed interface AcceptorRecord {
         }
     }
 
-    /** The floor of a FORGET. */
+    /** The seal before a FORGET. */
     record SealSet(AcceptorRequest.Seal seal) implements AcceptorRecord {}
 
     /** What is LEARNED and was born until the horizon is deleted, and nothing about it is accepted again. */

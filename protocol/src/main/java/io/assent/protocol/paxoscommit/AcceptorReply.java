@@ -48,7 +48,7 @@ public sealed interface AcceptorReply extends ReplicaRequest.Answer {
     enum Reason {
         /** Another list of participants, or another value in the same ballot, is accepted: somebody is wrong. Alert. */
         CONTRADICTION,
-        /** The transaction is below the floor of a FORGET: no new ballot begins. */
+        /** The transaction is below the seal before a FORGET: no new ballot begins. */
         SEALED,
         /** The transaction is finished and forgotten: EXPIRED. */
         FORGOTTEN,

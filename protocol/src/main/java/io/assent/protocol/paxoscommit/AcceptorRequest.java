@@ -57,7 +57,7 @@ public sealed interface AcceptorRequest {
     record Learned(TransactionId transaction) implements OfTransaction {}
 
     /**
-     * The floor of a FORGET (Q6): a promise for every transaction born from a term to a horizon, known here or not. No
+     * The seal before a FORGET (Q6): a promise for every transaction born from a term to a horizon, known here or not. No
      * vote comes through any more, and no other ballot: only its own proposer, or that of a later seal, may still
      * recover what was reported, with phases 1 and 2 of the seal's ballot.
      *

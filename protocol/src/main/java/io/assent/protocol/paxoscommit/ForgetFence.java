@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The floor of a FORGET (Q6), as the leader of one term lays it: before the horizon passes over transactions that
+ * The seal before a FORGET (Q6), as the leader of one term sets it: before the horizon passes over transactions that
  * acceptors decide, a majority of each acceptor list seals what was born until then, and what they report and the log has
  * not learned is found out. Asking without sealing is not enough. A leader that finds the seal of an earlier one in its
  * way seals anew, above it. Not safe for use by several threads.
@@ -27,7 +27,7 @@ public final class ForgetFence {
 
     private final LeaderTable table;
     private final Supplier<GroupState> state;
-    private final AcceptorAccess desk;
+    private final AcceptorAccess access;
     private final Recover recover;
     private final long patienceMillis;
     private Horizon sealed = Horizon.NONE;
@@ -70,7 +70,7 @@ public final class ForgetFence {
     private record Sealing(long since, Horizon target, List<Range> ranges, Set<TransactionId> reported) {}
 
     /**
-     * A floor of which nothing is laid yet.
+     * Nothing is sealed yet.
      *
      * @param table what the leader holds, and its term
      * @param state the applied state of its replica
@@ -78,10 +78,14 @@ public final class ForgetFence {
      *     be lost
      */
     public ForgetFence(
-            LeaderTable table, Supplier<GroupState> state, AcceptorAccess desk, Recover recover, long patienceMillis) {
+            LeaderTable table,
+            Supplier<GroupState> state,
+            AcceptorAccess access,
+            Recover recover,
+            long patienceMillis) {
         this.table = table;
         this.state = state;
-        this.desk = desk;
+        this.access = access;
         this.recover = recover;
         this.patienceMillis = patienceMillis;
     }
@@ -172,18 +176,18 @@ public final class ForgetFence {
     }
 
     private void takeRound(Sealing of, Range range, long incarnation) {
-        AcceptorList.Entry own = desk.own(range.acceptors());
+        AcceptorList.Entry own = access.own(range.acceptors());
         if (own == null) {
             return; // A replica that is not among them has no ballot; the operator is told where storages differ.
         }
-        desk.ask(own, new AcceptorRequest.TakeRounds(leastRound, 1), reply -> {
+        access.ask(own, new AcceptorRequest.TakeRounds(leastRound, 1), reply -> {
             if (reply instanceof AcceptorReply.RoundsTaken taken) {
                 Ballot ballot = Ballot.of(range.acceptors(), taken.first(), own.id());
                 AcceptorRequest.Seal seal =
                         new AcceptorRequest.Seal(incarnation, range.fromTerm(), range.to(), table.term(), ballot);
                 range.acceptors()
                         .acceptors()
-                        .forEach(acceptor -> desk.ask(acceptor, seal, answer -> heard(of, range, acceptor, answer)));
+                        .forEach(acceptor -> access.ask(acceptor, seal, answer -> heard(of, range, acceptor, answer)));
             }
         });
     }

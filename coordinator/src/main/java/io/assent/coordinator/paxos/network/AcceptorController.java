@@ -182,7 +182,7 @@ final class AcceptorController {
     }
 
     /**
-     * What a leader asks of an acceptor: to accept votes that the leader relays, phase 1, phase 2, the floor of a FORGET, and
+     * What a leader asks of an acceptor: to accept votes that the leader relays, phase 1, phase 2, the seal before a FORGET, and
      * pages of what is held and not known as finished.
      */
     @Hidden

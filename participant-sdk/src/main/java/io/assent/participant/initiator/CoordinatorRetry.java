@@ -18,7 +18,7 @@ import org.springframework.util.backoff.ExponentialBackOff;
  * Asks all coordinators, one after the other, and again with a growing pause until one answers or the time is up. Only
  * requests whose repetition is harmless may be made this way.
  */
-final class Persistence<T> implements Retryable<T> {
+final class CoordinatorRetry<T> implements Retryable<T> {
 
     private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
@@ -47,7 +47,7 @@ final class Persistence<T> implements Retryable<T> {
         }
     }
 
-    private Persistence(Coordinators coordinators, int group, Patience patience, Function<URI, T> request) {
+    private CoordinatorRetry(Coordinators coordinators, int group, Patience patience, Function<URI, T> request) {
         this.coordinators = coordinators;
         this.group = group;
         this.patience = patience;
@@ -62,7 +62,7 @@ final class Persistence<T> implements Retryable<T> {
      * @throws NoAnswerException the last one, when nobody answered in time
      */
     static <T> T ask(Coordinators coordinators, int group, Patience patience, Function<URI, T> request) {
-        Persistence<T> round = new Persistence<>(coordinators, group, patience, request);
+        CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, patience, request);
         RetryPolicy policy = RetryPolicy.builder()
                 .includes(NoAnswerException.class)
                 .backOff(round.pauses())
