@@ -4,8 +4,10 @@ import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What the propagation headers of a request say.
@@ -31,6 +33,36 @@ public record ReceivedCall(
     public ReceivedCall {
         live = List.copyOf(live);
         waiting = Set.copyOf(waiting);
+    }
+
+    /**
+     * Creates a call that carries only the tokens of its live branches.
+     *
+     * @param tokens the token of each live branch, by participant ID
+     */
+    public ReceivedCall(
+            TransactionId transaction,
+            Protocol protocol,
+            Duration timeLeft,
+            boolean prepareNow,
+            Map<String, String> tokens) {
+        this(
+                transaction,
+                protocol,
+                timeLeft,
+                prepareNow,
+                tokens.entrySet().stream()
+                        .map(token -> new LiveMember(token.getKey(), token.getValue(), null))
+                        .toList(),
+                Set.of(),
+                AnswerPath.UNTOLD);
+    }
+
+    /** Returns the token of each live branch, by participant ID. */
+    public Map<String, String> tokens() {
+        return live.stream()
+                .collect(Collectors.toUnmodifiableMap(
+                        LiveMember::participant, LiveMember::token, (first, duplicate) -> first));
     }
 
     /** The live branch of this participant that the caller knows. */

@@ -58,6 +58,12 @@ public record Member(
         return new Member(participant, endpoint, fallbackEndpoint, protocols, onePhase, newToken, newCalls, vote);
     }
 
+    /** Returns this member without the optimisations of two-phase commit: one-phase commit and an early vote other than NO. */
+    public Member withoutShortcuts() {
+        Vote refusal = vote == Vote.NO ? Vote.NO : null;
+        return new Member(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, refusal);
+    }
+
     /** Whether the two lists name the same participants, in any order. */
     public static boolean sameParticipants(List<Member> some, List<Member> others) {
         return some.size() == others.size() && participants(some).equals(participants(others));

@@ -18,6 +18,14 @@ class MemberTest {
     }
 
     @Test
+    void withoutShortcutsKeepsOnlyANoVote() {
+        Member early = new Member("bank-a", BANK.endpoint(), null, BANK.protocols(), true, "t", 2, Vote.YES);
+
+        assertThat(early.withoutShortcuts()).isEqualTo(BANK.withWork("t", 2));
+        assertThat(early.withVote(Vote.NO).withoutShortcuts().vote()).isEqualTo(Vote.NO);
+    }
+
+    @Test
     void theSameParticipantsInAnyOrderAreTheSameSet() {
         assertThat(Member.sameParticipants(List.of(BANK, SHOP), List.of(SHOP, BANK)))
                 .isTrue();

@@ -1,0 +1,24 @@
+package io.assent.participant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.protocol.Births;
+import io.assent.protocol.Protocol;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ReceivedCallTest {
+
+    @Test
+    void aCallCanBeCreatedFromTokensAlone() {
+        Map<String, String> tokens = Map.of("bank-a", "first", "bank-b", "second");
+
+        ReceivedCall call =
+                new ReceivedCall(Births.born(1, 1), Protocol.TWO_PHASE, Duration.ofSeconds(5), true, tokens);
+
+        assertThat(call.tokens()).isEqualTo(tokens);
+        assertThat(call.live("bank-b")).contains(new LiveMember("bank-b", "second", null));
+        assertThat(call.path()).isEqualTo(AnswerPath.UNTOLD);
+    }
+}
