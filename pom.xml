@@ -40,6 +40,7 @@
 
     <modules>
         <module>protocol</module>
+        <module>launcher</module>
         <module>coordinator</module>
         <module>participant-sdk</module>
         <module>sample-bank</module>
@@ -119,6 +120,16 @@
                 <version>${project.version}</version>
                 <type>test-jar</type>
                 <scope>test</scope>
+            </dependency>
+            <dependency>
+                <groupId>io.assent</groupId>
+                <artifactId>assent-launcher</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.assent</groupId>
+                <artifactId>assent-sample-bank</artifactId>
+                <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.apache.ratis</groupId>

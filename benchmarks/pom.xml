@@ -24,6 +24,10 @@
             <groupId>io.assent</groupId>
             <artifactId>assent-protocol</artifactId>
         </dependency>
+        <dependency>
+            <groupId>io.assent</groupId>
+            <artifactId>assent-launcher</artifactId>
+        </dependency>
         <!-- Not for its classes: it is built before what measures it, and brings the no-op participants their Tomcat. -->
         <dependency>
             <groupId>io.assent</groupId>
@@ -38,7 +42,6 @@
         <dependency>
             <groupId>io.assent</groupId>
             <artifactId>assent-sample-bank</artifactId>
-            <version>${project.version}</version>
             <scope>provided</scope>
         </dependency>
         <!-- The client of the load generator: a fraction of the JDK client's cost, which would be measured too. -->

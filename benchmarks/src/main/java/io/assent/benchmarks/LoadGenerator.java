@@ -5,10 +5,10 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Machine;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
+import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.DatabaseStage;
 import io.assent.benchmarks.stage.PeerStage;
 import io.assent.benchmarks.stage.Settings;
-import io.assent.benchmarks.stage.Stand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,10 +112,11 @@ public final class LoadGenerator {
         if (line.stages().isEmpty()) {
             return;
         }
-        try (Stand stand = Stand.start(settings, settings.cluster(pinning), directory, report)) {
-            stand.warmUp(report);
+        try (BenchmarkFixture fixture =
+                BenchmarkFixture.start(settings, settings.cluster(pinning), directory, report)) {
+            fixture.warmUp(report);
             for (var stage : line.stages()) {
-                stage.run(stand, report);
+                stage.run(fixture, report);
             }
         }
     }

@@ -29,6 +29,7 @@ class ArchitectureTest {
             "what is measured is what any client sees",
             "io.assent.benchmarks.participant",
             "io.assent.benchmarks.process",
+            "io.assent.launcher",
             "io.assent.protocol.api");
 
     @ArchTest
@@ -41,6 +42,7 @@ class ArchitectureTest {
     static final ArchRule COORDINATORS_ARE_MEASURED_FROM_OUTSIDE = HouseRules.arrow(
             "io.assent.benchmarks..",
             "what is measured is the program that people run",
+            "io.assent.launcher",
             "io.assent.protocol..",
             "io.assent.participant..");
 }

@@ -1,11 +1,10 @@
 package io.assent.benchmarks.bank;
 
-import io.assent.benchmarks.process.ChildProcess;
-import io.assent.benchmarks.process.Command;
 import io.assent.benchmarks.process.Pinning;
-import io.assent.benchmarks.process.Ports;
 import io.assent.benchmarks.process.ProcessTree;
-import io.assent.benchmarks.process.Until;
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Command;
+import io.assent.launcher.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +36,8 @@ public final class BankDatabase implements AutoCloseable {
     public static Optional<String> obstacle(Engine engine, Path directory) {
         return engine == Engine.H2
                 ? Optional.empty()
-                : Command.complaint(List.of(SCRIPT, engine.word(), "--check", directory.toString()));
+                : Command.of(SCRIPT, engine.word(), "--check", directory.toString())
+                        .outputIfFailed();
     }
 
     /**
@@ -52,16 +52,11 @@ public final class BankDatabase implements AutoCloseable {
         }
         int port = Ports.free();
         ChildProcess server = new ChildProcess(
-                engine.title() + " of " + bank,
+                bank + "-database",
                 pinning.on(pinning.all(), List.of(SCRIPT, engine.word(), data.toString(), Integer.toString(port))),
-                directory.resolve(bank + "-database.log"),
-                false);
-        Until.present(engine.title() + " taking connections", START, Duration.ofMillis(300), () -> {
-            if (!server.isAlive()) {
-                throw server.ended();
-            }
-            return Ports.isServed(port) ? Optional.of(port) : Optional.empty();
-        });
+                directory);
+        server.start();
+        server.awaitReady(START, () -> Ports.isOpen("127.0.0.1", port));
         String protocol = engine == Engine.POSTGRES ? "postgresql" : engine.word();
         return new BankDatabase(engine, "jdbc:" + protocol + "://127.0.0.1:" + port + "/bank", server);
     }

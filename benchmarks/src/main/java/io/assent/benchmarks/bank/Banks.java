@@ -1,9 +1,8 @@
 package io.assent.benchmarks.bank;
 
-import io.assent.benchmarks.process.ChildProcess;
 import io.assent.benchmarks.process.Control;
-import io.assent.benchmarks.process.Ports;
-import io.assent.benchmarks.process.Until;
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Ports;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.nio.file.Path;
@@ -33,7 +32,6 @@ public final class Banks implements AutoCloseable {
 
     private static final int BALANCE = 1_000_000;
     private static final Duration START = Duration.ofMinutes(4);
-    private static final Duration PAUSE = Duration.ofMillis(300);
 
     private final Control control;
     private final List<ChildProcess> processes = new ArrayList<>();
@@ -66,8 +64,9 @@ public final class Banks implements AutoCloseable {
             List<String> arguments = new ArrayList<>(databases.get(i).settings());
             arguments.addAll(List.of(
                     "--server.port=" + port, "--assent.participant.id=" + name, "--assent.coordinators=" + all));
-            banks.processes.add(
-                    new ChildProcess(name, program.command(arguments), directory.resolve(name + ".log"), false));
+            ChildProcess process = new ChildProcess(name, program.command(arguments), directory);
+            process.start();
+            banks.processes.add(process);
             banks.urls.add(URI.create("http://127.0.0.1:" + port));
         }
         banks.open();
@@ -77,13 +76,10 @@ public final class Banks implements AutoCloseable {
     private void open() {
         for (int i = 0; i < urls.size(); i++) {
             URI url = urls.get(i);
-            ChildProcess process = processes.get(i);
-            Until.present("Bank " + url + " being ready", START, PAUSE, () -> {
-                if (!process.isAlive()) {
-                    throw process.ended();
-                }
-                return control.get(url.resolve("/accounts"));
-            });
+            processes
+                    .get(i)
+                    .awaitReady(
+                            START, () -> control.get(url.resolve("/accounts")).isPresent());
             for (String account :
                     Stream.of(ATOMIC, TORN).flatMap(Banks::accounts).toList()) {
                 URI uri = url.resolve("/accounts/" + account);

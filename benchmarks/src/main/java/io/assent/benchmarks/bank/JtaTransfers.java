@@ -1,8 +1,8 @@
 package io.assent.benchmarks.bank;
 
-import io.assent.benchmarks.process.ChildProcess;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.ChildProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ public final class JtaTransfers implements AutoCloseable {
             databases.forEach(database -> arguments.add(database.url()));
         }
         List<String> command = pinning.on(pinning.all(), program.command("JtaTransfers", arguments));
-        return new JtaTransfers(new ChildProcess("Narayana JTA", command, directory.resolve("jta.log"), true));
+        return new JtaTransfers(new ChildProcess("narayana-jta", command, directory).startPiped());
     }
 
     /** How its journal writes: libaio or NIO. */

@@ -3,11 +3,11 @@ package io.assent.benchmarks.growth;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
+import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.BestRate;
 import io.assent.benchmarks.stage.FinishedMemory;
 import io.assent.benchmarks.stage.Overload;
 import io.assent.benchmarks.stage.Settings;
-import io.assent.benchmarks.stage.Stand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,18 +49,18 @@ public final class GrowthStage {
         ClusterSettings coordinators = settings.cluster(pinning)
                 .and("--assent.log.open-transactions=" + (settings.inDoubt() + OPEN_BY_DEFAULT));
         Path several = Files.createDirectories(directory.resolve("cluster"));
-        try (Stand stand = Stand.start(settings, coordinators, several, report)) {
-            stand.warmUp(report);
-            LoadGrowth.measure(stand, growth, report);
-            OpenGrowth.measure(stand, growth, report);
+        try (BenchmarkFixture fixture = BenchmarkFixture.start(settings, coordinators, several, report)) {
+            fixture.warmUp(report);
+            LoadGrowth.measure(fixture, growth, report);
+            OpenGrowth.measure(fixture, growth, report);
             // Rates of arrival are kept only by a generator that has a core of its own.
-            stand.cluster().moveTo(pinning.others());
-            double best = BestRate.measure(stand, report);
-            Overload.measure(stand, best, report);
-            Overload.measureBySdk(stand, report);
-            SlowParticipant.measure(stand, best, report);
-            stand.cluster().moveTo(pinning.all());
-            InDoubt.measure(stand, report);
+            fixture.cluster().moveTo(pinning.others());
+            double best = BestRate.measure(fixture, report);
+            Overload.measure(fixture, best, report);
+            Overload.measureBySdk(fixture, report);
+            SlowParticipant.measure(fixture, best, report);
+            fixture.cluster().moveTo(pinning.all());
+            InDoubt.measure(fixture, report);
         }
     }
 }

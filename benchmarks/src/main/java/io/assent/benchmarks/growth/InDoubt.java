@@ -9,12 +9,12 @@ import io.assent.benchmarks.participant.Manner;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.CoordinatorNode;
-import io.assent.benchmarks.process.Until;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
+import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.OutcomeCheck;
-import io.assent.benchmarks.stage.Stand;
+import io.assent.launcher.Polling;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -35,31 +35,31 @@ final class InDoubt {
 
     private InDoubt() {}
 
-    static void measure(Stand stand, Report report) {
-        report.progress("making " + stand.settings().inDoubt() + " transactions in doubt");
-        CoordinatorNode leader = stand.cluster().leader();
-        List<Participant> silent = stand.participants(2, Manner.SILENT);
-        Collection<String> transactions = new BulkTransactions(stand.http(), leader.url(), silent)
-                .make(stand.settings().inDoubt(), TO_MAKE);
+    static void measure(BenchmarkFixture fixture, Report report) {
+        report.progress("making " + fixture.settings().inDoubt() + " transactions in doubt");
+        CoordinatorNode leader = fixture.cluster().leader();
+        List<Participant> silent = fixture.participants(2, Manner.SILENT);
+        Collection<String> transactions = new BulkTransactions(fixture.http(), leader.url(), silent)
+                .make(fixture.settings().inDoubt(), TO_MAKE);
         report.progress("kill -9 of their leader");
-        new InDoubt().kill(leader, transactions.size(), stand, report);
-        long lost = new OutcomeCheck(stand.control(), stand.cluster().urls())
+        new InDoubt().kill(leader, transactions.size(), fixture, report);
+        long lost = new OutcomeCheck(fixture.control(), fixture.cluster().urls())
                 .otherThan("COMMITTED", transactions, silent.getFirst().id());
         report.demand("growth", "in doubt: lost or reversed by the loss of the leader", lost);
     }
 
     /** Kills the leader amid steady traffic, and reports. */
-    private void kill(CoordinatorNode leader, int count, Stand stand, Report report) {
+    private void kill(CoordinatorNode leader, int count, BenchmarkFixture fixture, Report report) {
         String all = Table.number(count);
-        long steady = stand.settings().steady().toNanos();
+        long steady = fixture.settings().steady().toNanos();
         long killed;
         long taken;
-        try (ClosedLoop loop = new ClosedLoop(stand.transactions(PATIENCE), CALLERS, this::ended)) {
-            loop.goOn(stand.settings().steady());
+        try (ClosedLoop loop = new ClosedLoop(fixture.transactions(PATIENCE), CALLERS, this::ended)) {
+            loop.goOn(fixture.settings().steady());
             killed = System.nanoTime();
             leader.kill();
-            taken = awaitTakenOver(stand.cluster(), count);
-            loop.goOn(stand.settings().steady());
+            taken = awaitTakenOver(fixture.cluster(), count);
+            loop.goOn(fixture.settings().steady());
         }
         double seconds = (taken - killed) / 1e9;
         report.target("growth", all + " in doubt, taken over by a new leader", TAKEN_OVER, seconds);
@@ -91,7 +91,7 @@ final class InDoubt {
 
     /** When the nodes that are left have taken over so many, on the clock of {@link System#nanoTime}. */
     private static long awaitTakenOver(CoordinatorCluster cluster, long count) {
-        return Until.present("The take-over of " + count + " transactions", LONGEST, PAUSE, () -> {
+        return Polling.untilPresent("The take-over of " + count + " transactions", LONGEST, PAUSE, () -> {
             double adopted = cluster.nodes().stream()
                     .filter(CoordinatorNode::isRunning)
                     .mapToDouble(node -> cluster.metrics(node).sum("assent_adopted_total"))

@@ -9,7 +9,7 @@ import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Manner;
 import io.assent.benchmarks.process.Java;
 import io.assent.benchmarks.report.Report;
-import io.assent.benchmarks.stage.Stand;
+import io.assent.benchmarks.stage.BenchmarkFixture;
 import java.time.Duration;
 
 /** What a transaction takes with ten times the callers, and with ten times the branches. */
@@ -28,11 +28,11 @@ final class LoadGrowth {
      */
     private record Loaded(double millis, long bytes) {}
 
-    static void measure(Stand stand, TenTimes growth, Report report) {
+    static void measure(BenchmarkFixture fixture, TenTimes growth, Report report) {
         report.progress("ten times the callers, and ten times the branches");
-        Loaded once = load(stand, CALLERS, BRANCHES);
-        Loaded callers = load(stand, CALLERS * TenTimes.TIMES, BRANCHES);
-        Loaded branches = load(stand, CALLERS, BRANCHES * TenTimes.TIMES);
+        Loaded once = load(fixture, CALLERS, BRANCHES);
+        Loaded callers = load(fixture, CALLERS * TenTimes.TIMES, BRANCHES);
+        Loaded branches = load(fixture, CALLERS, BRANCHES * TenTimes.TIMES);
         note(growth, "callers (" + CALLERS + ")", once, callers);
         note(growth, "branches (" + BRANCHES + ")", once, branches);
     }
@@ -42,17 +42,17 @@ final class LoadGrowth {
         growth.memory(amount, "while callers work", once.bytes(), tenTimes.bytes());
     }
 
-    private static Loaded load(Stand stand, int callers, int branches) {
+    private static Loaded load(BenchmarkFixture fixture, int callers, int branches) {
         Terms terms = new Terms(ProtocolVariant.TWO_PHASE, branches, Duration.ZERO);
-        Workload transactions = stand.transactions(stand.participants(branches, Manner.PROMPT), terms);
+        Workload transactions = fixture.transactions(fixture.participants(branches, Manner.PROMPT), terms);
         double median;
         long working;
         try (ClosedLoop loop = new ClosedLoop(transactions, callers, ClosedLoop.Observer.NONE)) {
-            loop.goOn(stand.settings().ramp());
-            Measured measured = loop.window(stand.settings().window().dividedBy(2), Probe.NONE);
+            loop.goOn(fixture.settings().ramp());
+            Measured measured = loop.window(fixture.settings().window().dividedBy(2), Probe.NONE);
             median = measured.tally().latency().p50();
-            working = Java.liveBytes(stand.cluster().leader().pid());
+            working = Java.liveBytes(fixture.cluster().leader().pid());
         }
-        return new Loaded(median, working - stand.settledBytes());
+        return new Loaded(median, working - fixture.settledBytes());
     }
 }

@@ -9,11 +9,11 @@ import io.assent.benchmarks.process.CoordinatorNode;
 import io.assent.benchmarks.process.Footprint;
 import io.assent.benchmarks.process.Java;
 import io.assent.benchmarks.process.Pinning;
-import io.assent.benchmarks.process.Until;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.stage.Settings;
+import io.assent.launcher.Polling;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,7 +52,7 @@ final class OneCoordinator implements AutoCloseable {
 
     void measure(TenTimes growth, Report report) {
         report.progress("one idle coordinator");
-        Until.passed(settings.window());
+        Polling.pause(settings.window());
         double resident = Footprint.residentBytes(node.pid()) / MB;
         long empty = Java.liveBytes(node.pid());
         double collected = Footprint.residentBytes(node.pid()) / MB;

@@ -3,7 +3,7 @@ package io.assent.benchmarks.growth;
 import io.assent.benchmarks.load.OpenTransactions;
 import io.assent.benchmarks.participant.Manner;
 import io.assent.benchmarks.report.Report;
-import io.assent.benchmarks.stage.Stand;
+import io.assent.benchmarks.stage.BenchmarkFixture;
 
 /** What open transactions take, when there are ten times as many and when each has ten times the branches. */
 final class OpenGrowth {
@@ -15,14 +15,14 @@ final class OpenGrowth {
 
     private record Opened(double seconds, long liveBytes) {}
 
-    static void measure(Stand stand, TenTimes growth, Report report) {
+    static void measure(BenchmarkFixture fixture, TenTimes growth, Report report) {
         report.progress("ten times the open transactions, and ten times their branches");
-        int few = Math.max(1, stand.settings().open() / TenTimes.TIMES);
+        int few = Math.max(1, fixture.settings().open() / TenTimes.TIMES);
         // The first ones make room that is kept, and warm the code.
-        var unused = open(stand, few, BRANCHES);
-        Opened once = open(stand, few, BRANCHES);
-        Opened transactions = open(stand, few * TenTimes.TIMES, BRANCHES);
-        Opened branches = open(stand, few, BRANCHES * TenTimes.TIMES);
+        var unused = open(fixture, few, BRANCHES);
+        Opened once = open(fixture, few, BRANCHES);
+        Opened transactions = open(fixture, few * TenTimes.TIMES, BRANCHES);
+        Opened branches = open(fixture, few, BRANCHES * TenTimes.TIMES);
         String open = "open transactions (" + few + ")";
         growth.time(open, "to begin them, s", once.seconds(), transactions.seconds());
         growth.memory(open, "while they are open", once.liveBytes(), transactions.liveBytes());
@@ -32,14 +32,14 @@ final class OpenGrowth {
     }
 
     /** Opens so many, looks, and aborts them. */
-    private static Opened open(Stand stand, int count, int branches) {
+    private static Opened open(BenchmarkFixture fixture, int count, int branches) {
         OpenTransactions transactions = new OpenTransactions(
-                stand.http(), stand.cluster().leader().url(), stand.participants(branches, Manner.PROMPT));
-        long before = stand.settledBytes();
+                fixture.http(), fixture.cluster().leader().url(), fixture.participants(branches, Manner.PROMPT));
+        long before = fixture.settledBytes();
         long begin = System.nanoTime();
         long opened = transactions.begin(count, CALLERS);
         double seconds = (System.nanoTime() - begin) / 1e9;
-        long after = stand.settledBytes();
+        long after = fixture.settledBytes();
         long aborted = transactions.abortAll(CALLERS);
         if (opened < count || aborted < count) {
             throw new IllegalStateException(

@@ -10,9 +10,9 @@ import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
+import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.ClosedStage;
 import io.assent.benchmarks.stage.Settings;
-import io.assent.benchmarks.stage.Stand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,13 +33,13 @@ final class SlowParticipant {
      *
      * @param best committed transactions a second at most; half as many arrive here
      */
-    static void measure(Stand stand, double best, Report report) {
+    static void measure(BenchmarkFixture fixture, double best, Report report) {
         Table table = new Table("the one answers", "p50 / p99 / p99.9 ms of the others", "errors of the others");
         List<Double> changes = new ArrayList<>();
-        for (int round = 1; round <= stand.settings().rounds(); round++) {
+        for (int round = 1; round <= fixture.settings().rounds(); round++) {
             report.progress("round " + round + ", one of " + ALL + " participants is prompt, then slow");
-            Measured prompt = others(stand, Manner.PROMPT, best / 2);
-            Measured slow = others(stand, Manner.SLOW, best / 2);
+            Measured prompt = others(fixture, Manner.PROMPT, best / 2);
+            Measured slow = others(fixture, Manner.SLOW, best / 2);
             changes.add(100
                     * (slow.tally().latency().p99() / prompt.tally().latency().p99() - 1));
             row(table, "at once", prompt);
@@ -61,13 +61,13 @@ final class SlowParticipant {
     }
 
     /** What is counted of the transactions without the one participant, which answers in this manner. */
-    private static Measured others(Stand stand, Manner manner, double rate) {
-        List<Participant> others = stand.participants(ALL, Manner.PROMPT).subList(1, ALL);
-        Participant one = stand.participants(1, manner).getFirst();
-        Workload withIt = stand.transactions(List.of(one, others.getFirst()), TERMS);
+    private static Measured others(BenchmarkFixture fixture, Manner manner, double rate) {
+        List<Participant> others = fixture.participants(ALL, Manner.PROMPT).subList(1, ALL);
+        Participant one = fixture.participants(1, manner).getFirst();
+        Workload withIt = fixture.transactions(List.of(one, others.getFirst()), TERMS);
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
-            beside.execute(() -> run(stand.settings(), withIt, rate * 0.1));
-            return run(stand.settings(), stand.transactions(others, TERMS), rate * 0.9);
+            beside.execute(() -> run(fixture.settings(), withIt, rate * 0.1));
+            return run(fixture.settings(), fixture.transactions(others, TERMS), rate * 0.9);
         }
     }
 

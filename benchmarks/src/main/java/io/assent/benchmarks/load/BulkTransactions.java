@@ -2,7 +2,7 @@ package io.assent.benchmarks.load;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.assent.benchmarks.participant.Participants.Participant;
-import io.assent.benchmarks.process.Until;
+import io.assent.launcher.Polling;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.CommitBranch;
@@ -76,7 +76,7 @@ public final class BulkTransactions {
             long before = made;
             made = committed.size();
             if (made == before) {
-                Until.passed(PAUSE);
+                Polling.pause(PAUSE);
             }
         }
         return committed;

@@ -1,6 +1,6 @@
 package io.assent.benchmarks.load;
 
-import io.assent.benchmarks.process.Until;
+import io.assent.launcher.Polling;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -60,7 +60,7 @@ public final class ClosedLoop implements AutoCloseable {
 
     /** Lets the callers work for so long. */
     public void goOn(Duration time) {
-        Until.passed(time);
+        Polling.pause(time);
     }
 
     /** What is counted between now and then. */
@@ -68,7 +68,7 @@ public final class ClosedLoop implements AutoCloseable {
         Map<String, Double> before = probe.read(true);
         tally = new Tally();
         long begin = System.nanoTime();
-        Until.passed(time);
+        Polling.pause(time);
         Tally counted = tally;
         tally = new Tally();
         long nanos = System.nanoTime() - begin;
@@ -87,7 +87,7 @@ public final class ClosedLoop implements AutoCloseable {
     @Override
     public void close() {
         stopped = true;
-        Until.present(
+        Polling.untilPresent(
                 "The end of the last attempts",
                 TO_END,
                 Duration.ofMillis(20),

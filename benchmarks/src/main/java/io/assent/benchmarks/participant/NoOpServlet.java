@@ -1,6 +1,6 @@
 package io.assent.benchmarks.participant;
 
-import io.assent.benchmarks.process.Until;
+import io.assent.launcher.Polling;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.ReplyBatch;
 import jakarta.servlet.http.HttpServlet;
@@ -46,7 +46,7 @@ final class NoOpServlet extends HttpServlet {
             votes.cast(all.stream().filter(DirectVotes::isAskedFor).toList());
         }
         if (isOf(Manner.SLOW, request)) {
-            Until.passed(SLOWNESS);
+            Polling.pause(SLOWNESS);
         }
         boolean silent = isOf(Manner.SILENT, request);
         answer(

@@ -1,9 +1,9 @@
 package io.assent.benchmarks.participant;
 
-import io.assent.benchmarks.process.ChildProcess;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.Java;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.ChildProcess;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +28,7 @@ public final class Participants implements AutoCloseable {
         List<String> command = pinning.on(
                 pinning.generator(),
                 Java.main(List.of("-Xmx256m", "-XX:+UseSerialGC"), NoOpParticipant.class, List.of()));
-        ChildProcess process = new ChildProcess("Participants", command, directory.resolve("participants.log"), true);
+        ChildProcess process = new ChildProcess("participants", command, directory).startPiped();
         return new Participants(process, control, URI.create("http://127.0.0.1:" + process.readLine()));
     }
 

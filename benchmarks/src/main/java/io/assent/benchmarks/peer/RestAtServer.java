@@ -1,9 +1,9 @@
 package io.assent.benchmarks.peer;
 
-import io.assent.benchmarks.process.ChildProcess;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
-import io.assent.benchmarks.process.Ports;
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Ports;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,8 +31,7 @@ public final class RestAtServer implements AutoCloseable {
         int port = Ports.free();
         List<String> arguments = List.of(directory.resolve("rest-at").toString(), Integer.toString(port));
         List<String> command = pinning.on(pinning.all(), program.command("RestAtServer", arguments));
-        return new RestAtServer(
-                new ChildProcess("Narayana REST-AT", command, directory.resolve("rest-at.log"), true), port);
+        return new RestAtServer(new ChildProcess("narayana-rest-at", command, directory).startPiped(), port);
     }
 
     /** Where transactions begin. */

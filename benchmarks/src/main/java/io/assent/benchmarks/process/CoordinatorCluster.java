@@ -1,5 +1,6 @@
 package io.assent.benchmarks.process;
 
+import io.assent.launcher.Polling;
 import io.assent.protocol.api.ClusterView;
 import java.net.URI;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ public final class CoordinatorCluster implements AutoCloseable {
 
     /** The node that leads the group, as it says itself; waited for. */
     public CoordinatorNode leader() {
-        return Until.present(
+        return Polling.untilPresent(
                 "A leader",
                 ELECTION,
                 Duration.ofMillis(100),
@@ -86,7 +87,7 @@ public final class CoordinatorCluster implements AutoCloseable {
 
     /** Returns when every running replica has nearly all that the leader has. */
     public void awaitCaughtUp() {
-        Until.present(
+        Polling.untilPresent(
                 "All replicas having caught up",
                 ELECTION,
                 Duration.ofMillis(300),

@@ -1,5 +1,7 @@
 package io.assent.benchmarks.process;
 
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Ports;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +18,6 @@ public final class CoordinatorNode implements AutoCloseable {
     private final int restPort = Ports.free();
     private final int raftPort = Ports.free();
     private final Path directory;
-    private List<String> command = List.of();
     private @Nullable ChildProcess process;
 
     /**
@@ -53,12 +54,15 @@ public final class CoordinatorNode implements AutoCloseable {
             arguments.add(name + "raft=" + HOST + ":" + nodes.get(i).raftPort);
         }
         arguments.addAll(settings.arguments());
-        command = settings.pinning().on(settings.pinning().all(), Java.jar(settings.jvm(), settings.jar(), arguments));
+        process = new ChildProcess(
+                id,
+                settings.pinning().on(settings.pinning().all(), Java.jar(settings.jvm(), settings.jar(), arguments)),
+                directory);
     }
 
     /** Starts it; it is not ready yet. */
     public void start() {
-        process = new ChildProcess("Coordinator " + id, command, directory.resolve(id + ".log"), false);
+        configured().start();
     }
 
     /** Whether its process runs. */
@@ -68,35 +72,34 @@ public final class CoordinatorNode implements AutoCloseable {
 
     /** Returns when it says that it is ready. */
     public void awaitReady(Control control) {
-        Until.present("Coordinator " + id + " being ready", Duration.ofMinutes(4), Duration.ofMillis(300), () -> {
-            if (!isRunning()) {
-                throw running().ended();
-            }
-            return control.get(url().resolve("/actuator/health/readiness"));
-        });
+        configured()
+                .awaitReady(
+                        Duration.ofMinutes(4),
+                        () -> control.get(url().resolve("/actuator/health/readiness"))
+                                .isPresent());
     }
 
-    private ChildProcess running() {
+    private ChildProcess configured() {
         ChildProcess present = process;
         if (present == null) {
-            throw new IllegalStateException("Coordinator " + id + " is not started");
+            throw new IllegalStateException("Coordinator " + id + " is not configured");
         }
         return present;
     }
 
     /** Its process id. */
     public long pid() {
-        return running().pid();
+        return configured().pid();
     }
 
     /** User and system time of its process since that started. */
     public Duration cpu() {
-        return running().cpu();
+        return configured().cpu();
     }
 
     /** Ends it without a word. */
     public void kill() {
-        running().kill();
+        configured().kill();
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.assent.benchmarks.process;
 
+import io.assent.launcher.Command;
+import io.assent.launcher.Jvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,13 +21,9 @@ public final class Java {
 
     private Java() {}
 
-    private static String tool(String name) {
-        return Path.of(System.getProperty("java.home"), "bin", name).toString();
-    }
-
     /** A command line that runs an executable jar. */
     public static List<String> jar(List<String> options, Path jar, List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of(tool("java")));
+        List<String> command = new ArrayList<>(List.of(Jvm.tool("java")));
         command.addAll(options);
         Path unpacked = jar.resolveSibling("options"); // Where deploy/unpack has made the jar.
         if (Files.exists(unpacked)) {
@@ -43,7 +41,7 @@ public final class Java {
 
     /** A command line that runs a class of another class path. */
     public static List<String> main(List<String> options, String classPath, String type, List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of(tool("java")));
+        List<String> command = new ArrayList<>(List.of(Jvm.tool("java")));
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, type));
         command.addAll(arguments);
@@ -52,9 +50,9 @@ public final class Java {
 
     /** Asks another JVM a diagnostic command. */
     public static String jcmd(long pid, String... words) {
-        List<String> command = new ArrayList<>(List.of(tool("jcmd"), Long.toString(pid)));
+        List<String> command = new ArrayList<>(List.of(Jvm.tool("jcmd"), Long.toString(pid)));
         command.addAll(List.of(words));
-        return Command.run(command);
+        return Command.of(command).output();
     }
 
     /** Bytes of live objects in another JVM, after a full collection. */

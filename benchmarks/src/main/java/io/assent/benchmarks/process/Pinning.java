@@ -1,5 +1,6 @@
 package io.assent.benchmarks.process;
 
+import io.assent.launcher.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,8 @@ public final class Pinning {
         List<Integer> cores = allowedCores();
         boolean works = wanted
                 && cores.size() > 1
-                && Command.tryRun(List.of("taskset", "-p", Long.toString(own())))
+                && Command.of("taskset", "-p", Long.toString(own()))
+                        .outputIfSuccessful()
                         .isPresent();
         return new Pinning(cores, works);
     }
@@ -94,7 +96,8 @@ public final class Pinning {
     /** Moves a process, with all its threads. */
     public void move(long pid, String someCores) {
         if (works) {
-            Command.run(List.of("taskset", "-a", "-c", "-p", someCores, Long.toString(pid)));
+            Command.of("taskset", "-a", "-c", "-p", someCores, Long.toString(pid))
+                    .output();
         }
     }
 

@@ -1,6 +1,6 @@
 package io.assent.benchmarks.report;
 
-import io.assent.benchmarks.process.Command;
+import io.assent.launcher.Command;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -56,10 +56,12 @@ public final class Machine {
     }
 
     private static String commit() {
-        String head = Command.tryRun(List.of("git", "rev-parse", "--short=12", "HEAD"))
+        String head = Command.of("git", "rev-parse", "--short=12", "HEAD")
+                .outputIfSuccessful()
                 .map(String::trim)
                 .orElse("unknown");
-        boolean changed = Command.tryRun(List.of("git", "status", "--porcelain", "--untracked-files=no"))
+        boolean changed = Command.of("git", "status", "--porcelain", "--untracked-files=no")
+                .outputIfSuccessful()
                 .filter(text -> !text.isBlank())
                 .isPresent();
         return head + (changed ? " and changes that are not committed" : "");

@@ -25,15 +25,15 @@ public final class BankStage implements Stage {
     private static final String CPU_OF_BANKS = "banks";
 
     @Override
-    public void run(Stand stand, Report report) throws IOException {
-        if (!Files.exists(stand.settings().bankJar())) {
+    public void run(BenchmarkFixture fixture, Report report) throws IOException {
+        if (!Files.exists(fixture.settings().bankJar())) {
             report.section(
                     "Transfers between two banks",
-                    "Not measured: " + stand.settings().bankJar() + " is not built.");
+                    "Not measured: " + fixture.settings().bankJar() + " is not built.");
             return;
         }
         report.progress("two banks");
-        try (Banks banks = start(stand)) {
+        try (Banks banks = start(fixture)) {
             Table table = new Table(
                     "callers",
                     "transfers/s",
@@ -43,11 +43,11 @@ public final class BankStage implements Stage {
                     "errors");
             for (int callers : CALLERS) {
                 Measured measured = ClosedLoop.run(
-                        new Transfers(stand.http(), banks.urls(), Transfers.DISTRIBUTED),
+                        new Transfers(fixture.http(), banks.urls(), Transfers.DISTRIBUTED),
                         callers,
-                        stand.settings().ramp(),
-                        stand.settings().window(),
-                        withBanks(stand.probe(), banks));
+                        fixture.settings().ramp(),
+                        fixture.settings().window(),
+                        withBanks(fixture.probe(), banks));
                 table.row(
                         callers,
                         measured.rate(),
@@ -60,16 +60,16 @@ public final class BankStage implements Stage {
         }
     }
 
-    private static Banks start(Stand stand) {
+    private static Banks start(BenchmarkFixture fixture) {
         List<BankDatabase> databases = Banks.NAMES.stream()
-                .map(name -> BankDatabase.start(Engine.H2, name, stand.pinning(), stand.directory()))
+                .map(name -> BankDatabase.start(Engine.H2, name, fixture.pinning(), fixture.directory()))
                 .toList();
         return Banks.start(
-                new BankProgram(stand.settings().bankJar(), null, stand.pinning()),
+                new BankProgram(fixture.settings().bankJar(), null, fixture.pinning()),
                 databases,
-                stand.cluster().urls(),
-                stand.control(),
-                stand.directory());
+                fixture.cluster().urls(),
+                fixture.control(),
+                fixture.directory());
     }
 
     /** The figures of another probe, with the processor time of the banks; what the other one does does not count. */

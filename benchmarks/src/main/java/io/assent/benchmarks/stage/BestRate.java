@@ -14,19 +14,19 @@ public final class BestRate {
     private BestRate() {}
 
     /** Committed transactions a second. */
-    public static double measure(Stand stand, Report report) {
-        return measure(stand, stand.transactions(), report);
+    public static double measure(BenchmarkFixture fixture, Report report) {
+        return measure(fixture, fixture.transactions(), report);
     }
 
-    static double measure(Stand stand, Workload transactions, Report report) {
+    static double measure(BenchmarkFixture fixture, Workload transactions, Report report) {
         double best = 0;
         for (int callers : CALLERS) {
             report.progress("best throughput without the generator's core, " + callers + " callers");
             Measured measured = ClosedLoop.run(
                     transactions,
                     callers,
-                    stand.settings().ramp(),
-                    stand.settings().window().dividedBy(2),
+                    fixture.settings().ramp(),
+                    fixture.settings().window().dividedBy(2),
                     Probe.NONE);
             best = Math.max(best, measured.rate());
         }

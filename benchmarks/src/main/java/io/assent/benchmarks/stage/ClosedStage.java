@@ -38,12 +38,12 @@ public final class ClosedStage implements Stage {
     }
 
     @Override
-    public void run(Stand stand, Report report) {
+    public void run(BenchmarkFixture fixture, Report report) {
         Map<Integer, List<Round>> rounds = new TreeMap<>();
-        for (int round = 1; round <= stand.settings().rounds(); round++) {
-            for (int callers : stand.settings().callers()) {
+        for (int round = 1; round <= fixture.settings().rounds(); round++) {
+            for (int callers : fixture.settings().callers()) {
                 report.progress("round " + round + ", " + callers + " callers");
-                rounds.computeIfAbsent(callers, none -> new ArrayList<>()).add(round(stand, callers));
+                rounds.computeIfAbsent(callers, none -> new ArrayList<>()).add(round(fixture, callers));
             }
         }
         Table table = new Table(
@@ -63,20 +63,20 @@ public final class ClosedStage implements Stage {
                 "One transaction: begin, commit with two branches, answered when both have acknowledged. Generator and"
                         + " participants have one core, the coordinators all cores; core-us are of the coordinators"
                         + " together unless said otherwise. Of "
-                        + stand.settings().rounds()
+                        + fixture.settings().rounds()
                         + " rounds the one in the middle by core-us, in brackets the least and the most.",
                 table);
     }
 
-    private static Round round(Stand stand, int callers) {
-        String leader = stand.cluster().leader().id();
+    private static Round round(BenchmarkFixture fixture, int callers) {
+        String leader = fixture.cluster().leader().id();
         return new Round(
                 ClosedLoop.run(
-                        stand.transactions(),
+                        fixture.transactions(),
                         callers,
-                        stand.settings().ramp(),
-                        stand.settings().window(),
-                        stand.probe()),
+                        fixture.settings().ramp(),
+                        fixture.settings().window(),
+                        fixture.probe()),
                 leader);
     }
 

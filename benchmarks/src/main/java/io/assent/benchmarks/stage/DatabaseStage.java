@@ -8,7 +8,7 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
-import io.assent.benchmarks.stage.TransferStand.Way;
+import io.assent.benchmarks.stage.TransferFixture.Way;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,7 +82,7 @@ public final class DatabaseStage {
     }
 
     private String explanation() {
-        return TransferStand.CALLERS + " callers in a closed loop; coordinators: " + settings.nodes()
+        return TransferFixture.CALLERS + " callers in a closed loop; coordinators: " + settings.nodes()
                 + "; two banks, each with a database of its own. Two local transactions: the first bank commits its"
                 + " update and calls the other, which commits its own. Assent: the same method with"
                 + " @DistributedTransactional. Narayana JTA sends the same statements to both databases from one"
@@ -98,15 +98,15 @@ public final class DatabaseStage {
         report.progress("two banks on " + engine.title());
         Path folder = Files.createDirectories(place.resolve(engine.name()));
         letThrough(folder);
-        try (TransferStand stand = new TransferStand(engine, cluster, settings, pinning, folder)) {
+        try (TransferFixture fixture = new TransferFixture(engine, cluster, settings, pinning, folder)) {
             report.progress("warm-up, " + settings.warmUp().toSeconds() + " s");
-            stand.warmUp(settings.warmUp());
+            fixture.warmUp(settings.warmUp());
             Map<Way, List<TransferSlice>> slices = new EnumMap<>(Way.class);
             for (int round = 1; round <= settings.rounds(); round++) {
-                for (Way way : stand.ways()) {
+                for (Way way : fixture.ways()) {
                     report.progress(engine.title() + ", round " + round + ", " + way.title());
                     slices.computeIfAbsent(way, none -> new ArrayList<>())
-                            .add(stand.slice(way, settings.ramp(), settings.window()));
+                            .add(fixture.slice(way, settings.ramp(), settings.window()));
                 }
             }
             List<TransferSlice> ours = slices.getOrDefault(Way.ASSENT, List.of());
@@ -116,7 +116,7 @@ public final class DatabaseStage {
                     engine.title() + ": processor time of a transfer over two local transactions",
                     OVER_PLAIN,
                     TransferSlice.ratio(ours, slices.getOrDefault(Way.PLAIN, List.of())));
-            return engine.title() + ": " + stand.auditSentence();
+            return engine.title() + ": " + fixture.auditSentence();
         }
     }
 

@@ -26,18 +26,19 @@ public final class KillStage implements Stage {
     private static final Duration BEFORE = Duration.ofSeconds(1);
 
     @Override
-    public void run(Stand stand, Report report) {
+    public void run(BenchmarkFixture fixture, Report report) {
         Watch watch = new Watch();
         List<Double> gaps = new ArrayList<>();
-        Workload patient = stand.transactions(PATIENCE);
+        Workload patient = fixture.transactions(PATIENCE);
         try (ClosedLoop loop = new ClosedLoop(patient, CALLERS, watch)) {
-            for (int kill = 1; kill <= stand.settings().kills(); kill++) {
-                report.progress("kill " + kill + " of " + stand.settings().kills());
-                gaps.add(killOnce(stand, loop, watch));
+            for (int kill = 1; kill <= fixture.settings().kills(); kill++) {
+                report.progress("kill " + kill + " of " + fixture.settings().kills());
+                gaps.add(killOnce(fixture, loop, watch));
             }
         }
-        OutcomeCheck check = new OutcomeCheck(stand.control(), stand.cluster().urls());
-        String branch = stand.participants().get(0).id();
+        OutcomeCheck check =
+                new OutcomeCheck(fixture.control(), fixture.cluster().urls());
+        String branch = fixture.participants().get(0).id();
         long lost = check.otherThan("COMMITTED", watch.committed, branch);
         long reversed = check.otherThan("ABORTED", watch.aborted, branch);
         report.target("N7", "no commit after kill -9, median", Limit.atMost(2, " s"), median(gaps));
@@ -57,16 +58,16 @@ public final class KillStage implements Stage {
         report.section("Loss of the leader (N7)", table);
     }
 
-    private static double killOnce(Stand stand, ClosedLoop loop, Watch watch) {
-        loop.goOn(stand.settings().steady());
-        CoordinatorNode leader = stand.cluster().leader();
+    private static double killOnce(BenchmarkFixture fixture, ClosedLoop loop, Watch watch) {
+        loop.goOn(fixture.settings().steady());
+        CoordinatorNode leader = fixture.cluster().leader();
         long killed = System.nanoTime();
         leader.kill();
-        loop.goOn(stand.settings().steady());
+        loop.goOn(fixture.settings().steady());
         double gap = watch.finished.longestGap(killed - BEFORE.toNanos(), System.nanoTime()) / 1e9;
         leader.start();
-        leader.awaitReady(stand.control());
-        stand.cluster().awaitCaughtUp();
+        leader.awaitReady(fixture.control());
+        fixture.cluster().awaitCaughtUp();
         return gap;
     }
 

@@ -28,20 +28,20 @@ public final class LatencyStage implements Stage {
             "endpoint":"http://127.0.0.1:8091"},{"participant":"bank-1","endpoint":"http://127.0.0.1:8092"}]}]}""".getBytes(StandardCharsets.UTF_8);
 
     @Override
-    public void run(Stand stand, Report report) {
+    public void run(BenchmarkFixture fixture, Report report) {
         report.progress("1 caller over its floor");
         Measured trips = ClosedLoop.run(
-                roundTrips(stand.http(), stand.participants().get(0)),
+                roundTrips(fixture.http(), fixture.participants().get(0)),
                 1,
-                stand.settings().ramp(),
-                stand.settings().window().dividedBy(3),
+                fixture.settings().ramp(),
+                fixture.settings().window().dividedBy(3),
                 Probe.NONE);
         Measured alone = ClosedLoop.run(
-                stand.transactions(),
+                fixture.transactions(),
                 1,
-                stand.settings().ramp(),
-                stand.settings().window(),
-                stand.probe());
+                fixture.settings().ramp(),
+                fixture.settings().window(),
+                fixture.probe());
         double append = 1e3 * alone.change(CostProbe.APPEND_SECONDS) / alone.change(CostProbe.APPENDS);
         double trip = trips.tally().latency().p50();
         double floor = append + 2 * trip;

@@ -16,24 +16,32 @@ public final class MemoryStage implements Stage {
     private static final int CALLERS = 16;
 
     @Override
-    public void run(Stand stand, Report report) {
+    public void run(BenchmarkFixture fixture, Report report) {
         report.progress("memory");
         OpenTransactions open = new OpenTransactions(
-                stand.http(), stand.cluster().leader().url(), stand.participants(2, Manner.PROMPT));
+                fixture.http(), fixture.cluster().leader().url(), fixture.participants(2, Manner.PROMPT));
         // What was opened and closed once has made room for itself: only what is kept makes the difference after that.
-        open.begin(stand.settings().open() / 10, CALLERS);
+        open.begin(fixture.settings().open() / 10, CALLERS);
         open.abortAll(CALLERS);
-        long empty = stand.settledBytes();
-        long count = open.begin(stand.settings().open(), CALLERS);
-        long full = stand.settledBytes();
+        long empty = fixture.settledBytes();
+        long count = open.begin(fixture.settings().open(), CALLERS);
+        long full = fixture.settledBytes();
         long aborted = open.abortAll(CALLERS);
 
         ClosedLoop.run(
-                stand.transactions(), CALLERS, Duration.ZERO, stand.settings().window(), Probe.NONE);
-        long before = stand.settledBytes();
+                fixture.transactions(),
+                CALLERS,
+                Duration.ZERO,
+                fixture.settings().window(),
+                Probe.NONE);
+        long before = fixture.settledBytes();
         Measured finished = ClosedLoop.run(
-                stand.transactions(), CALLERS, Duration.ZERO, stand.settings().window(), Probe.NONE);
-        long after = stand.settledBytes();
+                fixture.transactions(),
+                CALLERS,
+                Duration.ZERO,
+                fixture.settings().window(),
+                Probe.NONE);
+        long after = fixture.settledBytes();
 
         double perOpen = (double) (full - empty) / count;
         double perFinished = FinishedMemory.target(report);

@@ -1,7 +1,7 @@
 package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.process.Control;
-import io.assent.benchmarks.process.Until;
+import io.assent.launcher.Polling;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import java.net.URI;
@@ -43,7 +43,7 @@ public final class OutcomeCheck {
         List<LookupRequest.Item> items = new ArrayList<>();
         some.forEach(id -> items.add(new LookupRequest.Item(id, branch)));
         LookupRequest request = new LookupRequest(new ArrayList<>(items));
-        return Until.present(
+        return Polling.untilPresent(
                 "An answer to a lookup",
                 PATIENCE,
                 Duration.ofMillis(200),

@@ -27,14 +27,14 @@ public final class Overload {
      *
      * @param best committed transactions a second at most
      */
-    public static void measure(Stand stand, double best, Report report) {
+    public static void measure(BenchmarkFixture fixture, double best, Report report) {
         report.progress("open loop at 200 %, then at 50 %");
         OpenLoop.Result twice = new OpenLoop(
-                        stand.transactions(), 2 * best, stand.settings().maxInFlight())
-                .run(stand.settings().ramp(), stand.settings().window(), LIMIT, stand.probe());
+                        fixture.transactions(), 2 * best, fixture.settings().maxInFlight())
+                .run(fixture.settings().ramp(), fixture.settings().window(), LIMIT, fixture.probe());
         OpenLoop.Result after = new OpenLoop(
-                        stand.transactions(), best / 2, stand.settings().maxInFlight())
-                .run(Duration.ZERO, stand.settings().window(), LIMIT, stand.probe());
+                        fixture.transactions(), best / 2, fixture.settings().maxInFlight())
+                .run(Duration.ZERO, fixture.settings().window(), LIMIT, fixture.probe());
         Latency refusals = twice.window().tally().refusalLatency();
         report.target("N10", "goodput at 200 %", GOODPUT, 100 * twice.goodput() / best);
         // Where nobody is refused everybody waits, which does not meet it either.
@@ -60,14 +60,14 @@ public final class Overload {
     }
 
     /** The same by the SDK, whose callers wait in their own service instead of being refused. */
-    public static void measureBySdk(Stand stand, Report report) {
-        Settings settings = stand.settings();
-        Workload transactions = new SdkTransaction(stand.cluster().urls(), stand.participants(2, Manner.PROMPT));
+    public static void measureBySdk(BenchmarkFixture fixture, Report report) {
+        Settings settings = fixture.settings();
+        Workload transactions = new SdkTransaction(fixture.cluster().urls(), fixture.participants(2, Manner.PROMPT));
         report.progress("warm-up of the SDK");
         try (ClosedLoop loop = new ClosedLoop(transactions, PeerStage.MANY, ClosedLoop.Observer.NONE)) {
             loop.goOn(settings.warmUp());
         }
-        double best = BestRate.measure(stand, transactions, report);
+        double best = BestRate.measure(fixture, transactions, report);
         OpenLoop.Result twice = new OpenLoop(transactions, 2 * best, settings.maxInFlight())
                 .run(settings.ramp(), settings.window(), LIMIT, Probe.NONE);
         report.target("N10", "goodput at 200 %, by the SDK", GOODPUT, 100 * twice.goodput() / best);

@@ -4,7 +4,7 @@ import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
-import io.assent.benchmarks.stage.PeerStand.Way;
+import io.assent.benchmarks.stage.PeerFixture.Way;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
@@ -77,11 +77,11 @@ final class PeerFigures {
     }
 
     private static double cost(Measured measured) {
-        return measured.perTransaction(PeerStand.CPU);
+        return measured.perTransaction(PeerFixture.CPU);
     }
 
     private static double messages(Measured measured) {
-        return measured.perTransaction(PeerStand.MESSAGES);
+        return measured.perTransaction(PeerFixture.MESSAGES);
     }
 
     private static double typical(Measured measured) {

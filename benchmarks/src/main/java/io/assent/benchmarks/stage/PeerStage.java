@@ -7,7 +7,7 @@ import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.PeerFigures.Cell;
-import io.assent.benchmarks.stage.PeerStand.Way;
+import io.assent.benchmarks.stage.PeerFixture.Way;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,20 +57,20 @@ public final class PeerStage {
         report.progress("starting " + settings.nodes() + " coordinators, and Narayana's");
         try (CoordinatorCluster ours = CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory);
                 RestAtServer theirs = RestAtServer.start(program, pinning, directory);
-                PeerStand stand = new PeerStand(ours, theirs)) {
+                PeerFixture fixture = new PeerFixture(ours, theirs)) {
             PeerFigures figures = new PeerFigures();
             report.progress("the first load of the cluster");
-            figures.first(stand.windows(
+            figures.first(fixture.windows(
                     new Cell(Way.SDK, MANY), FIRST_WINDOWS, settings.warmUp().multipliedBy(2)));
             for (Way way : WARM_UP) {
                 report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + way.title());
-                stand.warmUp(way, FEW, settings.warmUp());
+                fixture.warmUp(way, FEW, settings.warmUp());
             }
 
             for (int round = 1; round <= settings.rounds(); round++) {
                 for (Cell cell : CELLS) {
                     report.progress("round " + round + ", " + cell.way().title() + ", callers: " + cell.callers());
-                    figures.add(cell, stand.window(cell, settings.ramp(), settings.window()));
+                    figures.add(cell, fixture.window(cell, settings.ramp(), settings.window()));
                 }
             }
             report.section(

@@ -22,28 +22,29 @@ public final class ProfileStage implements Stage {
     private static final int ROWS = 16;
 
     @Override
-    public void run(Stand stand, Report report) throws IOException {
+    public void run(BenchmarkFixture fixture, Report report) throws IOException {
         report.progress("profile");
-        CoordinatorNode leader = stand.cluster().leader();
-        List<CoordinatorNode> followers =
-                stand.cluster().nodes().stream().filter(node -> node != leader).toList();
-        try (ClosedLoop loop = new ClosedLoop(stand.transactions(), CALLERS, ClosedLoop.Observer.NONE)) {
-            loop.goOn(stand.settings().ramp());
-            report.section("Where the time goes: threads", threads(loop, stand, leader, followers));
-            for (CoordinatorNode node : stand.cluster().nodes()) {
-                record(node, stand.directory());
+        CoordinatorNode leader = fixture.cluster().leader();
+        List<CoordinatorNode> followers = fixture.cluster().nodes().stream()
+                .filter(node -> node != leader)
+                .toList();
+        try (ClosedLoop loop = new ClosedLoop(fixture.transactions(), CALLERS, ClosedLoop.Observer.NONE)) {
+            loop.goOn(fixture.settings().ramp());
+            report.section("Where the time goes: threads", threads(loop, fixture, leader, followers));
+            for (CoordinatorNode node : fixture.cluster().nodes()) {
+                record(node, fixture.directory());
             }
-            loop.goOn(stand.settings().window());
-            stand.cluster().nodes().forEach(node -> Java.jcmd(node.pid(), "JFR.stop", "name=assent"));
+            loop.goOn(fixture.settings().window());
+            fixture.cluster().nodes().forEach(node -> Java.jcmd(node.pid(), "JFR.stop", "name=assent"));
         }
-        Profile ofLeader = Profile.read(recording(leader, stand.directory()));
+        Profile ofLeader = Profile.read(recording(leader, fixture.directory()));
         report.section(
                 "Where the time goes: the leader by layer",
                 ofLeader.samples() + ".",
                 ofLeader.layers(),
                 ofLeader.methods(ROWS));
         if (!followers.isEmpty()) {
-            Profile ofFollower = Profile.read(recording(followers.get(0), stand.directory()));
+            Profile ofFollower = Profile.read(recording(followers.get(0), fixture.directory()));
             report.section("Where the time goes: a follower by layer", ofFollower.samples() + ".", ofFollower.layers());
         }
     }
@@ -63,10 +64,10 @@ public final class ProfileStage implements Stage {
     }
 
     private static Table threads(
-            ClosedLoop loop, Stand stand, CoordinatorNode leader, List<CoordinatorNode> followers) {
+            ClosedLoop loop, BenchmarkFixture fixture, CoordinatorNode leader, List<CoordinatorNode> followers) {
         Map<String, Double> leaderBefore = millis(List.of(leader));
         Map<String, Double> followersBefore = millis(followers);
-        Measured measured = loop.window(stand.settings().window(), Probe.NONE);
+        Measured measured = loop.window(fixture.settings().window(), Probe.NONE);
         Map<String, Double> ofLeader = grown(leaderBefore, millis(List.of(leader)));
         Map<String, Double> ofFollowers = grown(followersBefore, millis(followers));
         Table table = new Table("threads", "leader, core-us/tx", "followers together, core-us/tx");

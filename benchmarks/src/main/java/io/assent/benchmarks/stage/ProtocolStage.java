@@ -18,21 +18,21 @@ public final class ProtocolStage implements Stage {
     private static final int CALLERS = 64;
 
     @Override
-    public void run(Stand stand, Report report) {
+    public void run(BenchmarkFixture fixture, Report report) {
         Map<ProtocolVariant, List<ClosedStage.Round>> rounds = new EnumMap<>(ProtocolVariant.class);
         List<String> skipped = new ArrayList<>();
         for (ProtocolVariant variant : ProtocolVariant.values()) {
-            String refusal = refusal(stand, variant);
+            String refusal = refusal(fixture, variant);
             if (refusal.isEmpty()) {
                 rounds.put(variant, new ArrayList<>());
             } else {
                 skipped.add(skipped(variant, refusal));
             }
         }
-        for (int round = 1; round <= stand.settings().rounds(); round++) {
+        for (int round = 1; round <= fixture.settings().rounds(); round++) {
             for (ProtocolVariant variant : rounds.keySet()) {
                 report.progress("round " + round + ", " + variant.title());
-                rounds.get(variant).add(round(stand, variant));
+                rounds.get(variant).add(round(fixture, variant));
             }
         }
         Table table = new Table(
@@ -51,7 +51,7 @@ public final class ProtocolStage implements Stage {
                 CALLERS + " callers in a closed loop; one transaction: begin, commit with two branches, answered when"
                         + " both have acknowledged. Core-us are of the coordinators together; messages are those that"
                         + " the participants received. Of "
-                        + stand.settings().rounds()
+                        + fixture.settings().rounds()
                         + " rounds, in each of which the protocols take turns, the one in the middle by core-us, in"
                         + " brackets the least and the most.",
                 table);
@@ -65,20 +65,20 @@ public final class ProtocolStage implements Stage {
     }
 
     /** Why a transaction cannot even begin, or nothing. */
-    private static String refusal(Stand stand, ProtocolVariant variant) {
-        Attempt first = stand.transactions(variant).attempt(0);
+    private static String refusal(BenchmarkFixture fixture, ProtocolVariant variant) {
+        Attempt first = fixture.transactions(variant).attempt(0);
         return first.transaction() == null ? first.ending() : "";
     }
 
-    private static ClosedStage.Round round(Stand stand, ProtocolVariant variant) {
-        String leader = stand.cluster().leader().id();
+    private static ClosedStage.Round round(BenchmarkFixture fixture, ProtocolVariant variant) {
+        String leader = fixture.cluster().leader().id();
         return new ClosedStage.Round(
                 ClosedLoop.run(
-                        stand.transactions(variant),
+                        fixture.transactions(variant),
                         CALLERS,
-                        stand.settings().ramp(),
-                        stand.settings().window(),
-                        stand.probe()),
+                        fixture.settings().ramp(),
+                        fixture.settings().window(),
+                        fixture.probe()),
                 leader);
     }
 

@@ -17,15 +17,15 @@ public final class RateStage implements Stage {
     private static final Duration LIMIT = Duration.ofMillis(500);
 
     @Override
-    public void run(Stand stand, Report report) {
-        stand.cluster().moveTo(stand.pinning().others());
-        double best = BestRate.measure(stand, report);
-        rates(stand, report, best);
-        Overload.measure(stand, best, report);
-        stand.cluster().moveTo(stand.pinning().all());
+    public void run(BenchmarkFixture fixture, Report report) {
+        fixture.cluster().moveTo(fixture.pinning().others());
+        double best = BestRate.measure(fixture, report);
+        rates(fixture, report, best);
+        Overload.measure(fixture, best, report);
+        fixture.cluster().moveTo(fixture.pinning().all());
     }
 
-    private static void rates(Stand stand, Report report, double best) {
+    private static void rates(BenchmarkFixture fixture, Report report, double best) {
         Table table = new Table(
                 "share of the best",
                 "offered/s",
@@ -34,12 +34,12 @@ public final class RateStage implements Stage {
                 "p99 / p50",
                 "core-us/tx",
                 "errors");
-        for (int percent : stand.settings().rates()) {
+        for (int percent : fixture.settings().rates()) {
             double rate = best * percent / 100;
             report.progress("open loop at " + percent + " %");
             OpenLoop.Result result = new OpenLoop(
-                            stand.transactions(), rate, stand.settings().maxInFlight())
-                    .run(stand.settings().ramp(), stand.settings().window(), LIMIT, stand.probe());
+                            fixture.transactions(), rate, fixture.settings().maxInFlight())
+                    .run(fixture.settings().ramp(), fixture.settings().window(), LIMIT, fixture.probe());
             Latency latency = result.window().tally().latency();
             if (percent == 80) {
                 report.target("N4", "p99 over p50 at 80 %", SPREAD, latency.p99() / latency.p50());

@@ -4,9 +4,9 @@ import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.Tally;
 import io.assent.benchmarks.process.Footprint;
-import io.assent.benchmarks.process.Until;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
+import io.assent.launcher.Polling;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,31 +36,31 @@ public final class SoakStage implements Stage {
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
     @Override
-    public void run(Stand stand, Report report) {
-        int initiators = stand.settings().initiators();
-        Duration part = stand.settings().soak().dividedBy(PARTS);
+    public void run(BenchmarkFixture fixture, Report report) {
+        int initiators = fixture.settings().initiators();
+        Duration part = fixture.settings().soak().dividedBy(PARTS);
         // Pools grow to their size under the first load of this kind: that is no leak.
         report.progress(initiators + " initiators, to fill the pools");
-        try (ClosedLoop loop = stand.callers(initiators)) {
+        try (ClosedLoop loop = fixture.callers(initiators)) {
             loop.goOn(part.dividedBy(2));
         }
-        Map<String, Footprint> before = settled(stand);
+        Map<String, Footprint> before = settled(fixture);
         Tally endings = new Tally();
         List<Measured> parts = new ArrayList<>();
         List<Map<String, Footprint>> loaded = new ArrayList<>();
-        String leader = stand.cluster().leader().id();
+        String leader = fixture.cluster().leader().id();
         report.progress(
-                initiators + " initiators for " + stand.settings().soak().toSeconds() + " s");
-        try (ClosedLoop loop =
-                new ClosedLoop(stand.transactions(), initiators, (attempt, ended) -> endings.note(attempt.ending()))) {
-            loop.goOn(stand.settings().ramp());
+                initiators + " initiators for " + fixture.settings().soak().toSeconds() + " s");
+        try (ClosedLoop loop = new ClosedLoop(
+                fixture.transactions(), initiators, (attempt, ended) -> endings.note(attempt.ending()))) {
+            loop.goOn(fixture.settings().ramp());
             for (int i = 0; i < PARTS; i++) {
-                parts.add(loop.window(part, stand.probe()));
-                loaded.add(footprints(stand));
+                parts.add(loop.window(part, fixture.probe()));
+                loaded.add(footprints(fixture));
             }
         }
-        tell(stand, report, endings, parts, holdings(before, loaded, settled(stand)));
-        report.paragraph(leadership(leader, stand.cluster().leader().id()));
+        tell(fixture, report, endings, parts, holdings(before, loaded, settled(fixture)));
+        report.paragraph(leadership(leader, fixture.cluster().leader().id()));
     }
 
     private static String leadership(String before, String after) {
@@ -72,7 +72,11 @@ public final class SoakStage implements Stage {
     }
 
     private static void tell(
-            Stand stand, Report report, Tally endings, List<Measured> parts, Map<String, List<Holding>> holdings) {
+            BenchmarkFixture fixture,
+            Report report,
+            Tally endings,
+            List<Measured> parts,
+            Map<String, List<Holding>> holdings) {
         Table held = new Table("process", "holds", "idle before", "under load", "idle after", "flat");
         holdings.forEach((process, all) -> all.forEach(holding ->
                 held.row(Stream.concat(Stream.of(process), holding.cells()).toArray())));
@@ -82,7 +86,7 @@ public final class SoakStage implements Stage {
                 .flatMap(List::stream)
                 .filter(holding -> !holding.isFlat())
                 .count();
-        int initiators = stand.settings().initiators();
+        int initiators = fixture.settings().initiators();
         report.demand("soak", initiators + " initiators, no fault: attempts that failed", failed);
         report.demand("soak", "figures of processes that are not flat", grown);
         report.section(
@@ -109,28 +113,28 @@ public final class SoakStage implements Stage {
     }
 
     /** What they hold once no more connections are being closed; nobody works now. */
-    private static Map<String, Footprint> settled(Stand stand) {
-        stand.http().closeIdle();
+    private static Map<String, Footprint> settled(BenchmarkFixture fixture) {
+        fixture.http().closeIdle();
         AtomicLong last = new AtomicLong(Long.MAX_VALUE);
-        Until.present("The end of idle connections", TO_SETTLE, PAUSE, () -> {
-            long now = processes(stand).values().stream()
+        Polling.untilPresent("The end of idle connections", TO_SETTLE, PAUSE, () -> {
+            long now = processes(fixture).values().stream()
                     .mapToLong(Footprint::openFiles)
                     .sum();
             return now < last.getAndSet(now) ? Optional.empty() : Optional.of(now);
         });
-        return footprints(stand);
+        return footprints(fixture);
     }
 
-    private static Map<String, Long> processes(Stand stand) {
+    private static Map<String, Long> processes(BenchmarkFixture fixture) {
         Map<String, Long> pids = new TreeMap<>();
-        stand.cluster().nodes().forEach(node -> pids.put(node.id(), node.pid()));
-        pids.put("participants", stand.participantsPid());
+        fixture.cluster().nodes().forEach(node -> pids.put(node.id(), node.pid()));
+        pids.put("participants", fixture.participantsPid());
         return pids;
     }
 
-    private static Map<String, Footprint> footprints(Stand stand) {
+    private static Map<String, Footprint> footprints(BenchmarkFixture fixture) {
         Map<String, Footprint> footprints = new TreeMap<>();
-        processes(stand).forEach((process, pid) -> footprints.put(process, Footprint.of(pid)));
+        processes(fixture).forEach((process, pid) -> footprints.put(process, Footprint.of(pid)));
         return footprints;
     }
 

@@ -7,5 +7,5 @@ import java.io.IOException;
 public interface Stage {
 
     /** Measures and reports. */
-    void run(Stand stand, Report report) throws IOException;
+    void run(BenchmarkFixture fixture, Report report) throws IOException;
 }

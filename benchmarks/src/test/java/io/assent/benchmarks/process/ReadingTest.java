@@ -3,7 +3,6 @@ package io.assent.benchmarks.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -71,14 +70,5 @@ class ReadingTest {
         String stat = "4711 (a (b) c) S 1 4711 4711 0 -1 4194560 900 80000 0 3 120 30 4000 500 20 0 1 0 1234 5 6 7";
 
         assertThat(ProcessTree.ticks(stat)).isEqualTo(4650);
-    }
-
-    @Test
-    void a_command_that_fails_says_why() {
-        assertThat(Command.complaint(List.of("sh", "-c", "echo Install it. >&2; exit 1")))
-                .contains("Install it.");
-        assertThat(Command.complaint(List.of("sh", "-c", "echo Fine."))).isEmpty();
-        assertThat(Command.complaint(List.of("no-such-command-here")))
-                .hasValueSatisfying(why -> assertThat(why).contains("no-such-command-here"));
     }
 }

@@ -93,12 +93,13 @@ class StageTest {
     void peers_are_compared_with_as_many_callers_in_the_same_round() {
         PeerFigures figures = new PeerFigures();
         for (int[] rates : new int[][] {{60, 10}, {30, 10}, {100, 25}}) {
-            figures.add(new PeerFigures.Cell(PeerStand.Way.SDK, 64), transactions(rates[0]));
-            figures.add(new PeerFigures.Cell(PeerStand.Way.REST_AT, 64), transactions(rates[1]));
-            figures.add(new PeerFigures.Cell(PeerStand.Way.REST_AT, 1), transactions(1));
+            figures.add(new PeerFigures.Cell(PeerFixture.Way.SDK, 64), transactions(rates[0]));
+            figures.add(new PeerFigures.Cell(PeerFixture.Way.REST_AT, 64), transactions(rates[1]));
+            figures.add(new PeerFigures.Cell(PeerFixture.Way.REST_AT, 1), transactions(1));
         }
 
-        assertThat(figures.overNarayana(PeerStand.Way.SDK, 64, Measured::rate)).isEqualTo(4);
+        assertThat(figures.overNarayana(PeerFixture.Way.SDK, 64, Measured::rate))
+                .isEqualTo(4);
         assertThat(figures.table().toString()).contains("| 64 | Assent by its SDK | 60.0 (30.0–100) |", "| 4.00 x |");
     }
 
@@ -107,13 +108,13 @@ class StageTest {
         for (int i = 0; i < count; i++) {
             tally.add(new Attempt(Attempt.COMMITTED, null, 1), 1);
         }
-        return new Measured(tally, 1, Map.of(PeerStand.CPU, 100.0, PeerStand.MESSAGES, 4.0));
+        return new Measured(tally, 1, Map.of(PeerFixture.CPU, 100.0, PeerFixture.MESSAGES, 4.0));
     }
 
     @Test
     void a_cluster_is_warm_with_the_first_window_near_its_later_rate() {
         PeerFigures figures = new PeerFigures();
-        figures.add(new PeerFigures.Cell(PeerStand.Way.SDK, 256), transactions(100));
+        figures.add(new PeerFigures.Cell(PeerFixture.Way.SDK, 256), transactions(100));
         figures.first(List.of(transactions(10), transactions(79)));
         assertThat(figures.secondsUntilWarm()).isNaN();
 

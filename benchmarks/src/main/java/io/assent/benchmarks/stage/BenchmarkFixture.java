@@ -15,15 +15,15 @@ import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.Java;
 import io.assent.benchmarks.process.Pinning;
-import io.assent.benchmarks.process.Until;
 import io.assent.benchmarks.report.Report;
+import io.assent.launcher.Polling;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** What stands while it is measured: a cluster, its participants and the client. */
-public final class Stand implements AutoCloseable {
+/** The system under measurement: a cluster, its participants and the client. */
+public final class BenchmarkFixture implements AutoCloseable {
 
     private static final int WARM_UP_CALLERS = 64;
     private static final Duration TO_SETTLE = Duration.ofSeconds(2);
@@ -36,7 +36,7 @@ public final class Stand implements AutoCloseable {
     private final Participants participants;
     private final HttpCalls http;
 
-    private Stand(Settings settings, ClusterSettings coordinators, Path directory) {
+    private BenchmarkFixture(Settings settings, ClusterSettings coordinators, Path directory) {
         this.settings = settings;
         this.pinning = coordinators.pinning();
         this.directory = directory;
@@ -51,9 +51,10 @@ public final class Stand implements AutoCloseable {
      *
      * @param directory for data and logs, which must exist
      */
-    public static Stand start(Settings settings, ClusterSettings coordinators, Path directory, Report report) {
+    public static BenchmarkFixture start(
+            Settings settings, ClusterSettings coordinators, Path directory, Report report) {
         report.progress("starting " + coordinators.nodes() + " coordinators");
-        return new Stand(settings, coordinators, directory);
+        return new BenchmarkFixture(settings, coordinators, directory);
     }
 
     /** Lets the cluster become warm under load. */
@@ -140,7 +141,7 @@ public final class Stand implements AutoCloseable {
     /** Live bytes at the leader, without those of connections that are idle. */
     public long settledBytes() {
         http.closeIdle();
-        Until.passed(TO_SETTLE);
+        Polling.pause(TO_SETTLE);
         return Java.liveBytes(cluster.leader().pid());
     }
 

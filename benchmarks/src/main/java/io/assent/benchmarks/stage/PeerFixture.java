@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Coordinators of Assent and of Narayana, with the same participants, which are in this process. */
-final class PeerStand implements AutoCloseable {
+final class PeerFixture implements AutoCloseable {
 
     /** Processor microseconds of the coordinators that are asked. */
     static final String CPU = "coordinators";
@@ -53,8 +53,8 @@ final class PeerStand implements AutoCloseable {
         }
     }
 
-    /** A stand of coordinators that run already, and are ended by whoever started them. */
-    PeerStand(CoordinatorCluster ours, RestAtServer theirs) throws IOException {
+    /** Creates a fixture for coordinators that are already running. The caller stops them. */
+    PeerFixture(CoordinatorCluster ours, RestAtServer theirs) throws IOException {
         this.ours = ours;
         this.theirs = theirs;
         List<Participant> two = Stream.of("one", "other")

@@ -22,7 +22,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Two banks on one engine, and the three ways to transfer money between their databases. */
-final class TransferStand implements AutoCloseable {
+final class TransferFixture implements AutoCloseable {
 
     /** How many transfers are under way at once. */
     static final int CALLERS = 16;
@@ -55,7 +55,7 @@ final class TransferStand implements AutoCloseable {
      *
      * @param directory for data and logs, which must exist
      */
-    TransferStand(Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory)
+    TransferFixture(Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory)
             throws IOException {
         this.cluster = cluster;
         this.http = new HttpCalls(2 * CALLERS);

@@ -1,0 +1,55 @@
+package io.assent.launcher;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Builds command lines for the JDK that runs this process. */
+public final class Jvm {
+
+    /** Favours startup time and a small footprint over peak throughput. The benchmarks choose their own options. */
+    private static final List<String> FAST_START = List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-XX:MetaspaceSize=128m",
+            "-Xmx320m",
+            // Saves page faults, which are expensive in virtual machines. The option exists only on Linux.
+            "-XX:+IgnoreUnrecognizedVMOptions",
+            "-XX:+UseTransparentHugePages",
+            "--enable-native-access=ALL-UNNAMED");
+
+    private Jvm() {}
+
+    /** Returns the path of a JDK program such as {@code java} or {@code jcmd}. */
+    public static String tool(String name) {
+        return Path.of(System.getProperty("java.home"), "bin", name).toString();
+    }
+
+    /**
+     * Returns the command line of a JVM that is tuned for a fast start.
+     *
+     * @param program JVM options followed by {@code -jar} and a jar, or by a main class
+     */
+    public static List<String> command(List<String> program, List<String> arguments) {
+        return Stream.of(List.of(tool("java")), FAST_START, program, arguments)
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Returns the {@linkplain #command command line} of a Spring Boot application that listens at the URL. */
+    public static List<String> springBoot(List<String> program, List<String> arguments, URI url) {
+        Stream<String> address = Stream.of("--server.address=" + url.getHost(), "--server.port=" + url.getPort());
+        return command(program, Stream.concat(arguments.stream(), address).toList());
+    }
+
+    /** Returns the program that runs an executable jar. */
+    public static List<String> jar(Path jar) {
+        return List.of("-jar", jar.toString());
+    }
+
+    /** Returns the program that runs a main class on this JVM's class path. */
+    public static List<String> mainClass(Class<?> type) {
+        return List.of("-cp", System.getProperty("java.class.path"), type.getName());
+    }
+}
