@@ -44,6 +44,8 @@
         <module>coordinator</module>
         <module>participant-sdk</module>
         <module>sample-bank</module>
+        <module>demo-runner</module>
+        <module>system-tests</module>
         <module>benchmarks</module>
     </modules>
 
@@ -129,6 +131,11 @@
             <dependency>
                 <groupId>io.assent</groupId>
                 <artifactId>assent-sample-bank</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.assent</groupId>
+                <artifactId>assent-demo-runner</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>

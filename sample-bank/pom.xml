@@ -11,11 +11,7 @@
 
     <artifactId>assent-sample-bank</artifactId>
     <name>Assent sample bank</name>
-    <description>Bank services that transfer money between each other, and the process tests of the whole.</description>
-
-    <properties>
-        <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
-    </properties>
+    <description>Bank services that transfer money between each other.</description>
 
     <dependencies>
         <dependency>
@@ -59,45 +55,6 @@
             <artifactId>mariadb-java-client</artifactId>
             <scope>runtime</scope>
         </dependency>
-        <dependency>
-            <groupId>com.tngtech.archunit</groupId>
-            <artifactId>archunit-junit5</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>com.marcnuri.helm-java</groupId>
-            <artifactId>helm-java</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <!-- Process tests start the coordinator's executable jar; this only orders the build. -->
-        <dependency>
-            <groupId>io.assent</groupId>
-            <artifactId>assent-coordinator</artifactId>
-            <version>${project.version}</version>
-            <type>pom</type>
-            <scope>test</scope>
-            <exclusions>
-                <exclusion>
-                    <groupId>*</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-            </exclusions>
-        </dependency>
-        <dependency>
-            <groupId>org.springframework.boot</groupId>
-            <artifactId>spring-boot-starter-webmvc-test</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>org.springframework.boot</groupId>
-            <artifactId>spring-boot-starter-data-jpa-test</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>org.awaitility</groupId>
-            <artifactId>awaitility</artifactId>
-            <scope>test</scope>
-        </dependency>
     </dependencies>
 
     <build>
@@ -114,20 +71,6 @@
                         </path>
                     </annotationProcessorPaths>
                 </configuration>
-            </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-dependency-plugin</artifactId>
-                <executions>
-                    <!-- Names the path of Mockito's jar for the agent below. -->
-                    <execution>
-                        <id>path-of-the-test-agent</id>
-                        <phase>process-test-classes</phase>
-                        <goals>
-                            <goal>properties</goal>
-                        </goals>
-                    </execution>
-                </executions>
             </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
@@ -170,17 +113,13 @@
                     </execution>
                 </executions>
             </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-failsafe-plugin</artifactId>
-            </plugin>
         </plugins>
     </build>
 
     <profiles>
         <profile>
-            <!-- With -Dmaven.test.skip nobody makes this jar. -->
-            <id>tests-are-built</id>
+            <!-- A build with -Dmaven.test.skip, such as that of ./demo, downloads none of this. -->
+            <id>tests</id>
             <activation>
                 <property>
                     <name>!maven.test.skip</name>
@@ -191,6 +130,16 @@
                     <groupId>io.assent</groupId>
                     <artifactId>assent-protocol</artifactId>
                     <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>com.tngtech.archunit</groupId>
+                    <artifactId>archunit-junit5</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.springframework.boot</groupId>
+                    <artifactId>spring-boot-starter-webmvc-test</artifactId>
                     <scope>test</scope>
                 </dependency>
             </dependencies>

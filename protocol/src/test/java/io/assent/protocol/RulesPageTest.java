@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Test;
 class RulesPageTest {
 
     /** The modules whose code cites rules. */
-    private static final String[] MODULES = {"protocol", "coordinator", "participant-sdk", "sample-bank"};
+    private static final String[] MODULES = {
+        "protocol", "coordinator", "participant-sdk", "sample-bank", "demo-runner", "system-tests"
+    };
 
     /** An id such as L8 in a comment, in a string, or at the end of a test's name. V alone would be a type parameter. */
     private static final Pattern CITED_RULE =

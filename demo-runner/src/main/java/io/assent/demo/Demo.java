@@ -1,0 +1,131 @@
+package io.assent.demo;
+
+import io.assent.demo.cluster.Databases;
+import io.assent.demo.cluster.DemoException;
+import io.assent.demo.cluster.LocalCluster;
+import io.assent.launcher.Jvm;
+import io.assent.launcher.LauncherException;
+import io.assent.protocol.Protocol;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggingInitializationContext;
+import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.SimpleCommandLinePropertySource;
+import org.springframework.core.env.StandardEnvironment;
+
+/**
+ * Entry point of the demo, started by the {@code ./demo} script. With {@code --exit} it exits with status 0 if every
+ * check passed and 1 otherwise. Without it, the servers keep running until Ctrl-C.
+ */
+public final class Demo {
+
+    private Demo() {}
+
+    /**
+     * Runs the demo.
+     *
+     * @param arguments {@code --coordinator-jar=}, {@code --bank-jar=}, {@code --dir=} (an empty or new directory),
+     *     {@code --protocol=} (two-phase, three-phase or paxos-commit), {@code --database=} (h2, postgres, mariadb, or two
+     *     joined by +) with {@code --database-program=}, and {@code --exit}
+     */
+    public static void main(String[] arguments) {
+        quietLogs();
+        // The servers must not outlive a script that was killed.
+        ProcessHandle.current().parent().ifPresent(script -> {
+            CompletableFuture<Void> unused = script.onExit().thenRun(() -> System.exit(1));
+        });
+        DemoOutput output = new DemoOutput(new PrintStream(System.out, true, StandardCharsets.UTF_8));
+        boolean passed = false;
+        try {
+            passed = run(new SimpleCommandLinePropertySource(arguments), output);
+        } catch (RuntimeException e) {
+            boolean expected = e instanceof DemoException || e instanceof LauncherException;
+            output.line("");
+            output.line("FAILED: " + (expected ? e.getMessage() : NestedExceptionUtils.getMostSpecificCause(e)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        System.exit(passed ? 0 : 1);
+    }
+
+    private static boolean run(SimpleCommandLinePropertySource options, DemoOutput output) throws InterruptedException {
+        Protocol protocol = protocol(required(options, "protocol"));
+        LocalCluster cluster = new LocalCluster(
+                Jvm.jar(file(options, "coordinator-jar")),
+                Jvm.jar(file(options, "bank-jar")),
+                directory(options),
+                Databases.parse(required(options, "database"), file(options, "database-program")));
+        AtomicBoolean idleAfterSuccess = new AtomicBoolean();
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(() -> shutDown(cluster, output, idleAfterSuccess), "stop-servers"));
+        DemoScenario scenario = new DemoScenario(cluster, protocol, output);
+        boolean passed = scenario.run();
+        if (!options.containsProperty("exit")) {
+            scenario.leaveRunning();
+            idleAfterSuccess.set(passed);
+            new CountDownLatch(1).await();
+        }
+        return passed;
+    }
+
+    /** Ctrl-C is the only way to end a demo that keeps running, so it is not a failure then. */
+    private static void shutDown(LocalCluster cluster, DemoOutput output, AtomicBoolean idleAfterSuccess) {
+        output.mute();
+        cluster.stop();
+        if (idleAfterSuccess.get()) {
+            Runtime.getRuntime().halt(0);
+        }
+    }
+
+    private static void quietLogs() {
+        LoggingSystem logs = LoggingSystem.get(Demo.class.getClassLoader());
+        logs.beforeInitialize();
+        logs.initialize(new LoggingInitializationContext(new StandardEnvironment()), null, null);
+        logs.setLogLevel("ROOT", LogLevel.ERROR);
+    }
+
+    /** Parses the {@code --protocol} option. */
+    static Protocol protocol(String name) {
+        return switch (name) {
+            case "two-phase" -> Protocol.TWO_PHASE;
+            case "three-phase" -> Protocol.THREE_PHASE;
+            case "paxos-commit" -> Protocol.PAXOS_COMMIT;
+            default ->
+                throw new DemoException(
+                        "--protocol: " + name + " is not supported. Use two-phase, three-phase or paxos-commit.");
+        };
+    }
+
+    private static Path file(SimpleCommandLinePropertySource options, String name) {
+        Path file = Path.of(required(options, name)).toAbsolutePath();
+        if (!Files.isRegularFile(file)) {
+            throw new DemoException("--" + name + ": " + file + " does not exist. Start the demo with ./demo.");
+        }
+        return file;
+    }
+
+    private static Path directory(SimpleCommandLinePropertySource options) {
+        Path directory = Path.of(required(options, "dir")).toAbsolutePath();
+        try {
+            return Files.createDirectories(directory);
+        } catch (IOException e) {
+            throw new DemoException("--dir: failed to create " + directory + ": " + e, e);
+        }
+    }
+
+    private static String required(SimpleCommandLinePropertySource options, String name) {
+        String value = options.getProperty(name);
+        if (value == null || value.isBlank()) {
+            throw new DemoException("--" + name + "= is missing. Start the demo with ./demo.");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,305 @@
+package io.assent.demo;
+
+import io.assent.demo.cluster.Attempt;
+import io.assent.demo.cluster.BankDatabase;
+import io.assent.demo.cluster.ClusterClient;
+import io.assent.demo.cluster.DemoException;
+import io.assent.demo.cluster.LedgerAudit;
+import io.assent.demo.cluster.LocalCluster;
+import io.assent.demo.cluster.ScriptedTransfers;
+import io.assent.demo.cluster.TransferLoad;
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Server;
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.initiator.RestCoordinatorClient;
+import io.assent.protocol.Protocol;
+import java.math.BigDecimal;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.client.HttpClientErrorException;
+
+/** The steps of the demo: start the cluster, kill its servers under load, and audit the databases. */
+final class DemoScenario {
+
+    private static final BigDecimal OPENING_BALANCE = new BigDecimal("100.00");
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final LocalCluster cluster;
+    private final Protocol protocol;
+    private final DemoOutput output;
+    private final ClusterClient client = new ClusterClient(Duration.ofSeconds(15));
+    private final RestCoordinatorClient coordinators;
+    private final ScriptedTransfers scripted;
+    private final TransferLoad load;
+    private final List<InFlight> kills = new ArrayList<>();
+
+    DemoScenario(LocalCluster cluster, Protocol protocol, DemoOutput output) {
+        this.cluster = cluster;
+        this.protocol = protocol;
+        this.output = output;
+        List<URI> urls = cluster.coordinators().stream().map(Server::url).toList();
+        this.coordinators = new RestCoordinatorClient(urls, null, Duration.ofSeconds(2), Duration.ofSeconds(10));
+        this.scripted = new ScriptedTransfers(coordinators, protocol);
+        this.load = new TransferLoad(cluster, List.of(protocol));
+    }
+
+    /** Runs the scenario, which leaves the banks stopped, and returns whether every check passed. */
+    boolean run() {
+        start();
+        load.start();
+        await("the first 50 transfers commit", () -> load.committed() >= 50);
+        output.event(load.committed() + " transfers committed. " + TransferLoad.CLIENTS + " clients keep sending.");
+        Server firstLeader = leader();
+        Duration failoverGap = killLeader(firstLeader);
+        if (protocol == Protocol.TWO_PHASE) {
+            killBankBetweenVoteAndOutcome();
+        } else {
+            killBankWithPreparedBranches();
+        }
+        awaitReady(List.of(firstLeader));
+        if (protocol == Protocol.THREE_PHASE) {
+            killAllCoordinators();
+        }
+        cluster.databases().forEach(this::killDatabaseServer);
+        killBankBetweenTwoCalls();
+        awaitCommits();
+        load.stop();
+        Duration laterGap = load.takeLongestCommitGap();
+        settle();
+        return audit(failoverGap, Collections.max(List.of(failoverGap, laterGap)));
+    }
+
+    private void start() {
+        output.heading("Starting three coordinators and two banks");
+        cluster.start();
+        cluster.databaseServers().forEach(this::announce);
+        awaitReady(List.of(cluster.coordinators().getFirst()));
+        output.event("Console: " + consoleUrl());
+        awaitReady(cluster.all().subList(1, cluster.all().size()));
+        for (Server bank : cluster.banks()) {
+            accounts().forEach(account -> client.openAccount(bank, account, OPENING_BALANCE));
+        }
+        output.event("Each bank has " + accounts().size() + " accounts of " + OPENING_BALANCE + ". Total: " + total());
+    }
+
+    private String consoleUrl() {
+        return cluster.coordinators().getFirst().url() + "/console";
+    }
+
+    private static List<String> accounts() {
+        List<String> accounts = new ArrayList<>(ScriptedTransfers.ACCOUNTS);
+        for (int number = 0; number < TransferLoad.ACCOUNTS; number++) {
+            accounts.add(TransferLoad.account(number));
+        }
+        return accounts;
+    }
+
+    private BigDecimal total() {
+        return OPENING_BALANCE.multiply(
+                BigDecimal.valueOf((long) cluster.banks().size() * accounts().size()));
+    }
+
+    private void awaitReady(List<Server> servers) {
+        for (Server server : servers) {
+            client.awaitReady(server);
+            announce(server);
+        }
+    }
+
+    private void announce(Server server) {
+        output.event(server.name() + " is ready at " + server.url());
+    }
+
+    private void restart(List<Server> servers) {
+        servers.forEach(Server::start);
+        awaitReady(servers);
+    }
+
+    private Server leader() {
+        return Polling.untilPresent("a coordinator leads", TIMEOUT, () -> {
+            List<Server> alive =
+                    cluster.coordinators().stream().filter(Server::isAlive).toList();
+            return alive.stream()
+                    .flatMap(server -> client.leader(server).stream())
+                    .flatMap(id -> alive.stream().filter(server -> server.name().equals(id)))
+                    .findFirst();
+        });
+    }
+
+    /** Returns the longest time without a commit during the failover. */
+    private Duration killLeader(Server leader) {
+        output.heading("kill -9 of the leading coordinator, in the middle of commits");
+        load.takeLongestCommitGap();
+        kill(leader, "Killed the leader, " + leader.name() + ".");
+        awaitCommits();
+        Duration gap = load.takeLongestCommitGap();
+        output.event(leader().name() + " is the new leader. Commits paused for " + gap.toMillis() + " ms.");
+        // The node starts while the next step runs. The other two are a majority.
+        leader.start();
+        return gap;
+    }
+
+    private void killBankBetweenVoteAndOutcome() {
+        output.heading("kill -9 of a bank after its vote, before it learns the outcome");
+        Server victim = cluster.bankA();
+        String transaction = scripted.execute(List.of(
+                scripted.debit(victim, "5.00", true), scripted.credit(cluster.bankB(), "5.00", true), id -> {
+                    kill(victim, "Killed " + victim.name() + " after it voted YES.", id);
+                    victim.start();
+                }));
+        output.event("Transaction " + transaction + " committed all the same.");
+        awaitReady(List.of(victim));
+        await(
+                victim.name() + " has learned the outcome",
+                () -> client.transaction(leader(), transaction, "linearizable")
+                        .filter(view -> "COMMITTED".equals(view.state()))
+                        .isPresent());
+        output.event(victim.name() + " recovered its prepared branch and committed it.");
+    }
+
+    /** These protocols ignore a vote that precedes PREPARE, so the kill cannot be scripted and relies on the load. */
+    private void killBankWithPreparedBranches() {
+        output.heading("kill -9 of a bank that has prepared branches");
+        Server victim = cluster.bankA();
+        await(
+                victim.name() + " has a prepared branch",
+                () -> !client.prepared(victim).isEmpty());
+        kill(victim, "Killed " + victim.name() + ".");
+        restart(List.of(victim));
+        awaitCommits();
+        output.event(victim.name() + " recovered its prepared branches. Transfers commit again.");
+    }
+
+    /** The bank keeps running and has to reconnect by itself. */
+    private void killDatabaseServer(BankDatabase database) {
+        Server server = database.server();
+        if (server == null) {
+            return;
+        }
+        output.heading("kill -9 of the database server of " + database.bank() + ", in the middle of commits");
+        kill(server, "Killed " + server.name() + ".");
+        server.start();
+        database.awaitUp();
+        announce(server);
+        awaitCommits();
+        output.event(database.bank() + " recovered its branches without a restart. Transfers commit again.");
+    }
+
+    /** Under three-phase commit, banks complete a transaction themselves if one of them knows the decision. */
+    private void killAllCoordinators() {
+        output.heading("kill -9 of all three coordinators at once");
+        await(
+                "both banks have a prepared branch",
+                () -> cluster.banks().stream()
+                        .noneMatch(bank -> client.prepared(bank).isEmpty()));
+        cluster.coordinators().forEach(Server::kill);
+        Set<String> inDoubt = client.inDoubt(cluster.banks());
+        output.event("No coordinator is running. " + inDoubt.size() + " transactions are in doubt at the banks.");
+        Set<String> blocked = new TreeSet<>(inDoubt);
+        Polling.within(Duration.ofSeconds(20), () -> {
+            blocked.retainAll(client.inDoubt(cluster.banks()));
+            return blocked.isEmpty();
+        });
+        output.event("The banks completed " + (inDoubt.size() - blocked.size()) + " by themselves, because one bank"
+                + " knew the decision or had not voted. Waiting for a coordinator: " + blocked.size());
+        restart(cluster.coordinators());
+        awaitCommits();
+        output.event(leader().name() + " is the new leader. Transfers commit again.");
+    }
+
+    private void killBankBetweenTwoCalls() {
+        output.heading("kill -9 of a bank between two calls of one transaction");
+        Server victim = cluster.bankB();
+        try {
+            scripted.execute(List.of(
+                    scripted.debit(victim, "7.00", false),
+                    id -> {
+                        kill(victim, "Killed " + victim.name() + " after the first of two calls.", id);
+                        restart(List.of(victim));
+                    },
+                    scripted.credit(victim, "7.00", false)));
+            throw new DemoException("The transaction committed although the work of its first call was lost.");
+        } catch (HttpClientErrorException e) {
+            if (e.getStatusCode().value() != HttpStatus.CONFLICT.value()) {
+                throw new DemoException("The second call failed for an unexpected reason: " + e.getMessage(), e);
+            }
+            output.event("The second call was rejected with 409 branch-lost, and the transaction aborted.");
+        } catch (TransactionAbortedException e) {
+            output.event("The transaction aborted: " + e.reason().code());
+        }
+    }
+
+    private void kill(Server victim, String message, String... scriptedTransactions) {
+        victim.kill();
+        InFlight inFlight = InFlight.atSurvivors(client, cluster, List.of(scriptedTransactions));
+        kills.add(inFlight);
+        output.event(message + " " + inFlight);
+    }
+
+    /** Waits for more commits than there are clients, so that at least one transfer began after this call. */
+    private void awaitCommits() {
+        int before = load.committed();
+        await("transfers commit again", () -> load.committed() > before + TransferLoad.CLIENTS);
+    }
+
+    private static void await(String description, BooleanSupplier condition) {
+        Polling.until(description, TIMEOUT, condition);
+    }
+
+    private void settle() {
+        output.heading("Stopping the clients and waiting for open transactions");
+        await(
+                "no branch is prepared and every commit is acknowledged",
+                () -> cluster.banks().stream().allMatch(client::isSettled)
+                        && client.unacknowledgedBranches(cluster.coordinators()) == 0);
+        output.event("No branch is in doubt, and every commit is acknowledged.");
+    }
+
+    private boolean audit(Duration failoverGap, Duration longestGap) {
+        output.heading("Stopping both banks and reading their databases with SQL");
+        ChildProcess.stopAll(cluster.banks());
+        LedgerAudit audit = LedgerAudit.read(cluster.databases());
+        List<Attempt> attempts = Stream.concat(load.attempts().stream(), scripted.attempts().stream())
+                .toList();
+        List<String> violations = new ArrayList<>(audit.violations(total(), attempts));
+        violations.addAll(new OutcomeComparison(coordinators, cluster.banks()).contradictions(audit, attempts));
+        if (kills.stream().allMatch(InFlight::isEmpty)) {
+            violations.add("No kill interrupted a transaction, so this run proves nothing");
+        }
+        output.line("");
+        new DemoSummary(attempts, audit, failoverGap, longestGap).lines().forEach(output::line);
+        output.line("");
+        violations.forEach(violation -> output.line("WRONG: " + violation));
+        output.line(
+                violations.isEmpty()
+                        ? "OK: every transfer committed at both banks or at neither."
+                        : "FAILED: " + violations.size() + " checks failed.");
+        return violations.isEmpty();
+    }
+
+    /** Starts the banks again and prints how to use the running cluster. */
+    void leaveRunning() {
+        output.heading("Starting the banks again");
+        restart(cluster.banks());
+        String bank = cluster.bankA().url().toString();
+        output.line("");
+        output.line("The servers keep running until you press Ctrl-C:");
+        Stream.concat(cluster.all().stream(), cluster.databaseServers().stream())
+                .forEach(server -> output.line("  " + server.name() + "  " + server.url() + "  log " + server.log()));
+        output.line("Open the console at " + consoleUrl() + ", or try these commands:");
+        output.line("  curl -s " + bank + "/accounts/" + TransferLoad.account(0));
+        output.line("  curl -s -H 'Content-Type: application/json' " + bank + "/transfers -d '{\"from\":{\"bank\":\""
+                + bank + "\",\"account\":\"" + TransferLoad.account(0) + "\"},\"to\":{\"bank\":\""
+                + cluster.bankB().url() + "\",\"account\":\"" + TransferLoad.account(1) + "\"},\"amount\":1.50}'");
+        output.line("  curl -s " + cluster.coordinators().getFirst().url() + "/v1/cluster");
+    }
+}

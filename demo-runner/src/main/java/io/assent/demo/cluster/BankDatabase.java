@@ -1,0 +1,83 @@
+package io.assent.demo.cluster;
+
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import java.net.URI;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The database of one bank.
+ *
+ * @param bank the bank's participant ID
+ * @param url the JDBC URL
+ * @param server the database server, or null for an embedded database
+ * @param arguments the command-line arguments that connect the bank to this database
+ */
+public record BankDatabase(
+        String bank, Engine engine, String url, @Nullable Server server, List<String> arguments) {
+
+    private static final String USER = "bank";
+
+    /** Creates an embedded H2 database with its files in the directory. */
+    public static BankDatabase embedded(String bank, Path directory) {
+        return new BankDatabase(
+                bank,
+                Engine.H2,
+                "jdbc:h2:file:" + directory.resolve("bank").toAbsolutePath() + ";IFEXISTS=TRUE",
+                null,
+                List.of("--bank.data-dir=" + directory));
+    }
+
+    /** Creates a database with a server of its own, whose data and log go below the directory. */
+    static BankDatabase withServer(String bank, Engine engine, Path script, Path directory) {
+        int port = Ports.free();
+        String address = (engine == Engine.POSTGRES ? "postgresql" : "mariadb") + "://127.0.0.1:" + port + "/bank";
+        Server server = new Server(
+                bank + "-" + engine,
+                URI.create(address),
+                List.of(
+                        script.toString(),
+                        engine.toString(),
+                        directory.resolve(bank).toString(),
+                        Integer.toString(port)),
+                directory);
+        String url = "jdbc:" + address;
+        return new BankDatabase(
+                bank,
+                engine,
+                url,
+                server,
+                List.of(
+                        "--spring.profiles.active=" + engine,
+                        "--spring.datasource.url=" + url,
+                        "--spring.datasource.username=" + USER));
+    }
+
+    /** Opens a connection. An embedded database must not be open in its bank. */
+    public Connection connect() throws SQLException {
+        return DriverManager.getConnection(url, USER, "");
+    }
+
+    /** Waits until the server accepts connections. Returns immediately for an embedded database. */
+    public void awaitUp() {
+        if (server != null) {
+            server.awaitReady(ClusterClient.STARTUP_TIMEOUT, this::isUp);
+        }
+    }
+
+    boolean isUp() {
+        if (server == null) {
+            return true;
+        }
+        try (Connection connection = connect()) {
+            return connection.isValid(1);
+        } catch (SQLException e) {
+            return false;
+        }
+    }
+}

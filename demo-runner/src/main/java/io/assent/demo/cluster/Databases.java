@@ -1,0 +1,43 @@
+package io.assent.demo.cluster;
+
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The database engine of each bank.
+ *
+ * @param engines the engines of bank-a and bank-b
+ * @param script the path of {@code sample-bank/database}, which runs a database server
+ */
+public record Databases(List<Engine> engines, Path script) {
+
+    /** Embedded H2 for both banks. */
+    public static final Databases EMBEDDED = new Databases(List.of(Engine.H2, Engine.H2), Path.of("database"));
+
+    /**
+     * Parses the {@code --database} option.
+     *
+     * @param option one engine for both banks, or two joined by {@code +}
+     */
+    public static Databases parse(String option, Path script) {
+        List<Engine> engines =
+                Arrays.stream(option.split("\\+", -1)).map(Engine::named).toList();
+        if (engines.size() > 2) {
+            throw new DemoException("--database: " + option + " names " + engines.size() + " engines for two banks.");
+        }
+        return new Databases(List.of(engines.getFirst(), engines.getLast()), script);
+    }
+
+    /**
+     * Creates the database of a bank. Its server, if it has one, is not started yet.
+     *
+     * @param index 0 for bank-a, 1 for bank-b
+     */
+    BankDatabase create(int index, String bank, Path directory) {
+        Engine engine = engines.get(index);
+        return engine == Engine.H2
+                ? BankDatabase.embedded(bank, directory.resolve(bank))
+                : BankDatabase.withServer(bank, engine, script, directory);
+    }
+}

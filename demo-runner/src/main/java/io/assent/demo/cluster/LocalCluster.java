@@ -1,0 +1,203 @@
+package io.assent.demo.cluster;
+
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Three coordinators and two banks, each a process of its own. They listen on free loopback ports by default. */
+public final class LocalCluster implements AutoCloseable {
+
+    private static final List<String> COORDINATOR_IDS = List.of("n1", "n2", "n3");
+    private static final Duration MAX_THROTTLE = Duration.ofSeconds(3);
+
+    private final Path directory;
+    private final Function<String, Host> hosts;
+    private final List<Server> coordinators;
+    private final List<BankDatabase> databases;
+    private final List<Server> banks;
+
+    /**
+     * The host of a server.
+     *
+     * @param address the address on which the server listens
+     * @param prefix the command prefix that runs a program on this host
+     */
+    public record Host(String address, List<String> prefix) {
+
+        private static final Host LOOPBACK = new Host("127.0.0.1", List.of());
+
+        private URI freeUrl() {
+            return URI.create("http://" + address + ":" + Ports.free());
+        }
+    }
+
+    /**
+     * Creates a cluster that is not started yet.
+     *
+     * @param coordinator the {@linkplain Jvm#command program} of a coordinator
+     * @param bank the program of a bank
+     * @param directory an empty directory for logs and data
+     */
+    public LocalCluster(List<String> coordinator, List<String> bank, Path directory, Databases databases) {
+        this(coordinator, bank, directory, databases, name -> Host.LOOPBACK);
+    }
+
+    /** Creates a cluster whose servers run on the hosts that the function returns for their names. */
+    public LocalCluster(
+            List<String> coordinator,
+            List<String> bank,
+            Path directory,
+            Databases databases,
+            Function<String, Host> hosts) {
+        this.directory = directory;
+        this.hosts = hosts;
+        this.coordinators = createCoordinators(coordinator);
+        this.databases = List.of(databases.create(0, "bank-a", directory), databases.create(1, "bank-b", directory));
+        // Only one bank requests early votes, so that both commit paths are in use at every kill.
+        this.banks = List.of(
+                createBank(this.databases.getFirst(), bank, true), createBank(this.databases.getLast(), bank, false));
+    }
+
+    private List<Server> createCoordinators(List<String> program) {
+        List<URI> urls =
+                COORDINATOR_IDS.stream().map(id -> hosts.apply(id).freeUrl()).toList();
+        List<String> membership = new ArrayList<>();
+        for (int i = 0; i < urls.size(); i++) {
+            String node = "--assent.cluster.nodes[" + i + "].";
+            membership.add(node + "id=" + COORDINATOR_IDS.get(i));
+            membership.add(node + "url=" + urls.get(i));
+            membership.add(node + "raft=" + urls.get(i).getHost() + ":" + Ports.free());
+        }
+        List<Server> servers = new ArrayList<>();
+        for (int i = 0; i < urls.size(); i++) {
+            String id = COORDINATOR_IDS.get(i);
+            List<String> arguments = new ArrayList<>(membership);
+            arguments.add("--assent.node.id=" + id);
+            arguments.add("--assent.node.data-dir=" + dataDirectory(id));
+            servers.add(createServer(id, urls.get(i), program, arguments));
+        }
+        return List.copyOf(servers);
+    }
+
+    private Server createBank(BankDatabase database, List<String> program, boolean prepareEarly) {
+        String id = database.bank();
+        URI url = hosts.apply(id).freeUrl();
+        List<String> arguments = new ArrayList<>(database.arguments());
+        arguments.addAll(List.of(
+                "--assent.participant.id=" + id,
+                "--assent.participant.url=" + url,
+                coordinatorsArgument(),
+                "--bank.transfer.prepare-early=" + prepareEarly,
+                // Lets the banks query each other under three-phase commit. The other protocols ignore it.
+                "--assent.participant.peers=true"));
+        return createServer(id, url, program, arguments);
+    }
+
+    private Server createServer(String name, URI url, List<String> program, List<String> arguments) {
+        List<String> command = new ArrayList<>(hosts.apply(name).prefix());
+        command.addAll(Jvm.springBoot(program, arguments, url));
+        return new Server(name, url, command, directory);
+    }
+
+    /** Returns the command-line argument that points a service to the coordinators. */
+    public String coordinatorsArgument() {
+        return coordinators.stream()
+                .map(server -> server.url().toString())
+                .collect(Collectors.joining(",", "--assent.coordinators=", ""));
+    }
+
+    /** Starts the coordinators and the database servers, and waits only for the database servers. */
+    public void startWithoutBanks() {
+        startStopped(coordinators);
+        startStopped(databaseServers());
+        databases.forEach(BankDatabase::awaitUp);
+    }
+
+    /** Starts every server that is not running. Coordinators and banks are not ready yet when this method returns. */
+    public void start() {
+        startWithoutBanks();
+        startStopped(banks);
+    }
+
+    private static void startStopped(List<Server> servers) {
+        servers.stream().filter(server -> !server.isAlive()).forEach(Server::start);
+    }
+
+    public Path dataDirectory(String server) {
+        return directory.resolve(server);
+    }
+
+    /** Returns the databases of bank-a and bank-b. */
+    public List<BankDatabase> databases() {
+        return databases;
+    }
+
+    /** Returns the database servers. H2 has none. */
+    public List<Server> databaseServers() {
+        return databases.stream()
+                .flatMap(database -> Stream.ofNullable(database.server()))
+                .toList();
+    }
+
+    public List<Server> coordinators() {
+        return coordinators;
+    }
+
+    public Server bankA() {
+        return banks.getFirst();
+    }
+
+    public Server bankB() {
+        return banks.getLast();
+    }
+
+    public List<Server> banks() {
+        return banks;
+    }
+
+    /** Returns the banks that are running and whose database is up. */
+    public List<Server> availableBanks() {
+        return IntStream.range(0, banks.size())
+                .filter(bank -> banks.get(bank).isAlive() && databases.get(bank).isUp())
+                .mapToObj(banks::get)
+                .toList();
+    }
+
+    /** Returns the coordinators and the banks. */
+    public List<Server> all() {
+        return Stream.concat(coordinators.stream(), banks.stream()).toList();
+    }
+
+    /**
+     * Pauses a load generator for up to three seconds while a coordinator or a bank is starting. At full speed, the load
+     * takes so much processor time that a start lasts several times as long on a small machine.
+     */
+    public void throttleWhileStarting() {
+        Polling.within(MAX_THROTTLE, () -> all().stream().noneMatch(Server::isStarting));
+    }
+
+    /** Stops every server gracefully. The database servers stop last, because a stopping bank still needs them. */
+    public void stop() {
+        ChildProcess.stopAll(all());
+        ChildProcess.stopAll(databaseServers());
+    }
+
+    /** Kills every server. */
+    @Override
+    public void close() {
+        all().forEach(Server::kill);
+        // A graceful stop releases PostgreSQL's shared memory.
+        ChildProcess.stopAll(databaseServers());
+    }
+}

@@ -1,0 +1,135 @@
+package io.assent.demo.cluster;
+
+import io.assent.launcher.Server;
+import io.assent.protocol.Protocol;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.springframework.http.MediaType;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.client.RestClient.RequestHeadersSpec.ConvertibleClientHttpResponse;
+import org.springframework.web.client.RestClientException;
+
+/** Concurrent clients that transfer money between the two banks, in both directions, until they are stopped. */
+public final class TransferLoad {
+
+    /** The number of accounts at each bank, named by {@link #account}. */
+    public static final int ACCOUNTS = 16;
+
+    public static final int CLIENTS = 8;
+
+    private static final int MAX_CENTS = 500;
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(100);
+
+    private final RestClient http =
+            ClusterClient.restClient(Duration.ofSeconds(40)).build();
+    private final LocalCluster cluster;
+    private final List<Protocol> protocols;
+    private final Queue<Attempt> attempts = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger committed = new AtomicInteger();
+    private final CommitGaps gaps = new CommitGaps(System::nanoTime);
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
+
+    /** Creates a load in which each transfer uses one of the protocols, chosen at random. */
+    public TransferLoad(LocalCluster cluster, List<Protocol> protocols) {
+        this.cluster = cluster;
+        this.protocols = protocols;
+    }
+
+    public static String account(int number) {
+        return "account-" + number;
+    }
+
+    public void start() {
+        for (int client = 0; client < CLIENTS; client++) {
+            Random random = new Random(client);
+            clients.execute(() -> runClient(random));
+        }
+    }
+
+    private void runClient(Random random) {
+        try {
+            while (stopped.getCount() > 0) {
+                Attempt attempt = transfer(random);
+                attempts.add(attempt);
+                if (attempt.result() == Attempt.Result.COMMITTED) {
+                    gaps.recordCommit();
+                    committed.incrementAndGet();
+                } else {
+                    stopped.await(PAUSE_AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
+                }
+                cluster.throttleWhileStarting();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private Attempt transfer(Random random) {
+        List<Server> banks = cluster.banks();
+        int from = random.nextInt(banks.size());
+        Map<String, Object> body = Map.of(
+                "from", randomAccount(banks.get(from), random),
+                "to", randomAccount(banks.get(1 - from), random),
+                "amount", BigDecimal.valueOf(1 + random.nextInt(MAX_CENTS), 2),
+                "protocol", protocols.get(random.nextInt(protocols.size())).name());
+        try {
+            return http.post()
+                    .uri(banks.get(random.nextInt(banks.size())).url() + "/transfers")
+                    .contentType(MediaType.APPLICATION_JSON)
+                    .body(body)
+                    .exchangeForRequiredValue((request, response) -> read(response));
+        } catch (RestClientException e) {
+            boolean refused = e.getCause() instanceof ConnectException;
+            return new Attempt(null, refused ? Attempt.Result.NOT_SENT : Attempt.Result.UNKNOWN);
+        }
+    }
+
+    private static Map<String, String> randomAccount(Server bank, Random random) {
+        return Map.of("bank", bank.url().toString(), "account", account(random.nextInt(ACCOUNTS)));
+    }
+
+    private static Attempt read(ConvertibleClientHttpResponse response) throws IOException {
+        Attempt.Response body = response.bodyTo(Attempt.Response.class);
+        return body == null ? new Attempt(null, Attempt.Result.UNKNOWN) : body.toAttempt();
+    }
+
+    /** Returns the number of transfers reported as committed so far. */
+    public int committed() {
+        return committed.get();
+    }
+
+    /** Returns the longest time between two commits since the previous call. */
+    public Duration takeLongestCommitGap() {
+        return gaps.takeLongest();
+    }
+
+    public List<Attempt> attempts() {
+        return List.copyOf(attempts);
+    }
+
+    /** Stops sending requests and waits for the outstanding responses. */
+    public void stop() {
+        stopped.countDown();
+        clients.shutdown();
+        try {
+            if (!clients.awaitTermination(60, TimeUnit.SECONDS)) {
+                throw new DemoException("A transfer request received no response within a minute.");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

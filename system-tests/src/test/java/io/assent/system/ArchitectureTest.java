@@ -1,0 +1,13 @@
+package io.assent.system;
+
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.ArchTests;
+import io.assent.protocol.HouseRules;
+
+@AnalyzeClasses(packages = "io.assent.system")
+class ArchitectureTest {
+
+    @ArchTest
+    static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
+}

@@ -1,0 +1,37 @@
+package io.assent.system;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.assent.demo.cluster.Databases;
+import io.assent.demo.cluster.Engine;
+import io.assent.launcher.Command;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/** Chooses the database servers of a test cluster. */
+public final class TestDatabases {
+
+    public static final Path SCRIPT = Path.of("..", "sample-bank", "database").toAbsolutePath();
+
+    private TestDatabases() {}
+
+    /**
+     * Parses a value of the demo's {@code --database} option, and skips the test if a server is not installed.
+     *
+     * @param directory the cluster's directory. Under root the servers run as other users, who must be able to enter it.
+     */
+    public static Databases parse(String option, Path directory) throws IOException {
+        Databases databases = Databases.parse(option, SCRIPT);
+        for (Engine engine : databases.engines()) {
+            if (engine != Engine.H2) {
+                Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
+                Command.Result check = Command.of(SCRIPT.toString(), engine.toString(), "--check", directory.toString())
+                        .run();
+                assumeTrue(check.succeeded(), "skipped: " + check.output().strip());
+            }
+        }
+        return databases;
+    }
+}

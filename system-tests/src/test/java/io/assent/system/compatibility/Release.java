@@ -1,0 +1,121 @@
+package io.assent.system.compatibility;
+
+import io.assent.launcher.Command;
+import io.assent.system.ExtractedJar;
+import io.assent.system.Maven;
+import io.assent.system.TestJars;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * An earlier release, identified by its commit. Its jars are built from the Git history on first use and kept under
+ * {@code target/releases}.
+ */
+record Release(String commit) {
+
+    /** Holds two text files for each release: {@code <commit>.api} and {@code <commit>.txt}. */
+    private static final Path RECORDS = Path.of("src", "test", "resources", "released");
+
+    private static final Path BUILDS = Path.of("target", "releases").toAbsolutePath();
+
+    /** The static analysis of a release's build. It has passed once, changes no class file, and doubles the build time. */
+    private static final Pattern ANALYSIS = Pattern.compile("<arg>-(Xplugin|J).*</arg>|<fork>true</fork>");
+
+    static List<Release> all() throws IOException {
+        try (Stream<Path> files = Files.list(RECORDS)) {
+            return files.map(file -> String.valueOf(file.getFileName()).replaceFirst("\\..*", ""))
+                    .distinct()
+                    .sorted()
+                    .map(Release::new)
+                    .toList();
+        }
+    }
+
+    /** Returns the file of the release's public Java signatures. */
+    Path signaturesFile() {
+        return RECORDS.resolve(commit + ".api");
+    }
+
+    /** Returns the file of the release's properties, routes and metrics. */
+    Path namesFile() {
+        return RECORDS.resolve(commit + ".txt");
+    }
+
+    /** Returns the release's source tree, built. */
+    Path checkout() throws IOException {
+        Path checkout = BUILDS.resolve(commit);
+        Path marker = checkout.resolve("built");
+        if (!Files.exists(marker)) {
+            FileSystemUtils.deleteRecursively(checkout);
+            export(Files.createDirectories(checkout));
+            build(checkout);
+            Files.createFile(marker);
+        }
+        return checkout;
+    }
+
+    private void export(Path checkout) throws IOException {
+        Path zip = checkout.resolve("source.zip");
+        Command.of("git", "archive", "--output=" + zip, commit)
+                .in(Path.of(".."))
+                .outputIfFailed()
+                .ifPresent(reason -> {
+                    throw new IllegalStateException("Release " + commit + " is built from the Git history, which is"
+                            + " not available. In a shallow clone, run: git fetch --unshallow\n" + reason);
+                });
+        try (FileSystem source = Archive.open(zip)) {
+            Archive.copy(source.getPath("/"), checkout);
+        }
+    }
+
+    private static void build(Path checkout) throws IOException {
+        Path pom = checkout.resolve("pom.xml");
+        Files.writeString(pom, ANALYSIS.matcher(Files.readString(pom)).replaceAll(""));
+        // The first release needs its test jars to exist, which rules out -Dmaven.test.skip. Empty ones will do.
+        try (Stream<Path> modules = Files.list(checkout)) {
+            for (Path module : modules.filter(Files::isDirectory).toList()) {
+                FileSystemUtils.deleteRecursively(module.resolve("src/test"));
+            }
+        }
+        Maven.command(
+                        "-Dmaven.repo.local=" + Maven.localRepository(),
+                        "-DskipTests",
+                        "-Dmaven.source.skip",
+                        "--projects=coordinator,sample-bank",
+                        "--also-make",
+                        "package")
+                .in(checkout)
+                .output();
+        ExtractedJar.extract(checkout.resolve("sample-bank/target/assent-bank.jar"), checkout.resolve("bank"));
+    }
+
+    Path coordinatorJar() throws IOException {
+        return checkout().resolve("coordinator/target/assent-coordinator.jar");
+    }
+
+    /** Returns the bank as it was released, with its own SDK and libraries. */
+    ExtractedJar bank() throws IOException {
+        return new ExtractedJar(checkout().resolve("bank/assent-bank.jar"), List.of());
+    }
+
+    /** Returns the program that runs the released bank's classes, not recompiled, on the SDK of this build. */
+    List<String> bankOnCurrentSdk() throws IOException {
+        Path classes = checkout().resolve("sample-bank/target/classes");
+        return List.of(
+                "-cp",
+                classes + File.pathSeparator + TestJars.bank().libraries() + File.separator + "*",
+                "io.assent.bank.BankApplication");
+    }
+
+    @Override
+    public String toString() {
+        return commit;
+    }
+}

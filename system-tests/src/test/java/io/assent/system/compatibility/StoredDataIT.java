@@ -1,0 +1,175 @@
+package io.assent.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.demo.cluster.Attempt;
+import io.assent.demo.cluster.LedgerAudit;
+import io.assent.launcher.Polling;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
+import io.assent.protocol.api.TransactionView;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Verifies that the current version opens the data of every earlier version. It must report the same outcomes and
+ * complete the transactions that were unfinished when the servers were killed.
+ *
+ * <p>{@code -Dassent.stored.write=<commit>} writes a new data set with the jars of this build, or with those in the
+ * directory given by {@code -Dassent.stored.jars}.
+ */
+@SystemTest
+class StoredDataIT {
+
+    private static final Path DATA_SETS = Path.of("src", "test", "resources", "stored");
+
+    /** The only data set without a history database and a backup. */
+    private static final String BEFORE_BACKUPS = "92eda31.zip";
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    static List<Path> stored() throws IOException {
+        try (Stream<Path> files = Files.list(DATA_SETS)) {
+            return files.sorted().toList();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("stored")
+    void reportsStoredOutcomesCompletesOpenTransactionsAndAcceptsNewOnes(Path file) throws IOException {
+        StoredData data = StoredData.unpack(file, directory);
+        LedgerAudit audit;
+        try (StoredDataCluster cluster = new StoredDataCluster(
+                TestJars.coordinator().program(), TestJars.bank().program(), directory)) {
+            cluster.coordinator().start(StoredDataCluster.MAX_LOG_RETENTION, StoredDataCluster.MAX_HISTORY_RETENTION);
+            cluster.bank().start();
+            cluster.awaitReady(cluster.coordinator());
+            cluster.awaitReady(cluster.bank());
+
+            assertOutcomes(cluster, data.transactions());
+            assertKeyedBeginIsRecognised(cluster, data);
+            if (data.history() != null) {
+                assertHistory(cluster, data.history());
+            }
+
+            Polling.until(
+                    "the bank is not in doubt",
+                    Timeouts.CONDITION,
+                    () -> cluster.client().prepared(cluster.bank()).isEmpty());
+            Polling.until(
+                    "every commit is acknowledged",
+                    Timeouts.CONDITION,
+                    () -> cluster.client().unacknowledgedBranches(List.of(cluster.coordinator())) == 0);
+            assertThat(cluster.sendLateRequest(data.id("refused")))
+                    .as("status of a request for a transaction that has a tombstone")
+                    .isEqualTo(409);
+            assertThat(cluster.sendLateRequest(data.id("forgotten")))
+                    .as("status of a request for a transaction below the horizon")
+                    .isEqualTo(409);
+            for (Protocol protocol : Protocol.values()) {
+                cluster.transfer("new-" + protocol, protocol, false, id -> {});
+            }
+            cluster.bank().close();
+            audit = cluster.audit();
+        }
+        List<Attempt> attempts = data.transactions().stream()
+                .filter(transaction -> !transaction.name().equals("keyed"))
+                .map(transaction -> new Attempt(
+                        transaction.id(),
+                        transaction.outcome().equals("ABORTED") ? Attempt.Result.ABORTED : Attempt.Result.COMMITTED))
+                .toList();
+        assertThat(audit.violations(audit.openingTotal(), attempts)).isEmpty();
+    }
+
+    private static void assertOutcomes(StoredDataCluster cluster, List<StoredData.Transaction> transactions) {
+        Map<String, String> expected = new TreeMap<>();
+        transactions.forEach(transaction -> expected.put(transaction.id(), transaction.outcome()));
+        Map<String, String> reported = new TreeMap<>();
+        Polling.within(Timeouts.CONDITION, () -> {
+            reported.putAll(cluster.outcomes(List.copyOf(expected.keySet())));
+            return reported.equals(expected);
+        });
+        assertThat(reported).as("%s", transactions).isNotEmpty().isEqualTo(expected);
+    }
+
+    private static void assertKeyedBeginIsRecognised(StoredDataCluster cluster, StoredData data) {
+        TransactionView keyed = cluster.beginWithIdempotencyKey();
+        assertThat(keyed.id()).isEqualTo(data.id("keyed"));
+        assertThat(keyed.outcome()).isEqualTo("COMMITTED");
+    }
+
+    /** After a restart, the names and events of finished transactions exist only in the history database. */
+    private void assertHistory(StoredDataCluster cluster, List<StoredData.Transaction> history) {
+        assertThat(history).isNotEmpty().allSatisfy(transaction -> {
+            JsonNode found = cluster.read("/v1/transactions?name=" + transaction.name());
+            assertThat(found.findValuesAsString("id")).containsExactly(transaction.id());
+            assertThat(found.findValuesAsString("outcome")).contains(transaction.outcome());
+            assertThat(cluster.read("/v1/transactions/" + transaction.id() + "/events")
+                            .toString())
+                    .contains("\"BEGUN\"");
+        });
+        assertThat(directory.resolve("coordinator/history.broken")).doesNotExist();
+    }
+
+    static Stream<Path> withBackup() throws IOException {
+        return stored().stream().filter(file -> !file.endsWith(BEFORE_BACKUPS));
+    }
+
+    @ParameterizedTest
+    @MethodSource("withBackup")
+    void aStoredBackupRestoresACoordinator(Path file) throws IOException {
+        Path old = directory.resolve("old");
+        StoredData data = StoredData.unpack(file, old);
+        assertThat(data.history()).isNotNull();
+
+        try (StoredDataCluster cluster = new StoredDataCluster(
+                TestJars.coordinator().program(), TestJars.bank().program(), directory)) {
+            cluster.coordinator()
+                    .start(
+                            StoredDataCluster.MAX_LOG_RETENTION,
+                            "--assent.cluster.restore=" + old.resolve(StoredData.BACKUPS));
+            cluster.awaitReady(cluster.coordinator());
+
+            assertOutcomes(cluster, Objects.requireNonNull(data.restored()));
+            assertKeyedBeginIsRecognised(cluster, data);
+            cluster.postToTransaction(cluster.begin(), "/commit", Map.of("branches", List.of()));
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "assent.stored.write", matches = "[0-9a-f]{7,}")
+    void writesADataSet() throws IOException {
+        Path file = DATA_SETS.resolve(System.getProperty("assent.stored.write") + ".zip");
+        new StoredDataWriter(jars(), directory).write(file);
+        assertThat(file).isNotEmptyFile();
+    }
+
+    /** Returns the configured directory of jars or, by default, a directory with copies of this build's jars. */
+    private Path jars() throws IOException {
+        String configured = System.getProperty("assent.stored.jars");
+        if (configured != null) {
+            return Path.of(configured);
+        }
+        Path jars = Files.createDirectories(directory.resolve("jars"));
+        for (Path jar : List.of(TestJars.BANK, TestJars.COORDINATOR, TestJars.COORDINATOR_CRASH_POINTS)) {
+            Files.copy(jar, jars.resolve(jar.getFileName()));
+        }
+        return jars;
+    }
+}

@@ -1,0 +1,88 @@
+package io.assent.system.compatibility;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.yaml.snakeyaml.Yaml;
+
+/**
+ * Extracts Prometheus metric names. Each metric is listed alone and with each of its labels, for example {@code up} and
+ * {@code up job}.
+ */
+final class WatchedMetrics {
+
+    private static final Path DEPLOY = Path.of("..", "deploy");
+    private static final List<Path> QUERY_FILES = List.of(
+            DEPLOY.resolve(Path.of("prometheus", "alerts.yaml")), DEPLOY.resolve(Path.of("grafana", "assent.json")));
+
+    private static final Pattern GROUPINGS_AND_RANGES =
+            Pattern.compile("\\b(by|on|without|ignoring|group_left|group_right) *\\([^)]*\\)|\\[[^]]*]");
+    private static final Pattern METRIC = Pattern.compile("\\b([a-z_][a-z0-9_]*)(?:\\{([^}]*)}|\\b(?! *\\())");
+    private static final Pattern LABEL = Pattern.compile("([a-z_]+)(?:=~|!~|!=|=)\"");
+    private static final Pattern SAMPLE = Pattern.compile("(?m)^([a-z][a-zA-Z0-9_]*)(?:\\{(.*)})? [^ ]+$");
+
+    private static final Set<String> OPERATORS = Set.of("and", "or", "unless", "bool");
+
+    /** The metric and labels that Prometheus itself adds to the scraped data. */
+    private static final Set<String> ADDED_BY_PROMETHEUS = Set.of("up", "job", "instance");
+
+    private WatchedMetrics() {}
+
+    /** Returns the names that the alerts and the dashboard query. */
+    static Set<String> queried() throws IOException {
+        List<String> expressions = new ArrayList<>();
+        for (Path file : QUERY_FILES) {
+            // JSON is YAML, too.
+            collect(new Yaml().load(Files.readString(file)), expressions);
+        }
+        Set<String> names = new TreeSet<>();
+        for (String expression : expressions) {
+            METRIC.matcher(GROUPINGS_AND_RANGES.matcher(expression).replaceAll(" "))
+                    .results()
+                    .filter(metric -> !OPERATORS.contains(metric.group(1)))
+                    .forEach(metric -> add(metric, names));
+        }
+        return names;
+    }
+
+    private static void collect(Object node, List<String> expressions) {
+        if (node instanceof Map<?, ?> map) {
+            if (map.get("expr") instanceof String expression) {
+                expressions.add(expression);
+            }
+            map.values().forEach(value -> collect(value, expressions));
+        } else if (node instanceof Collection<?> all) {
+            all.forEach(value -> collect(value, expressions));
+        }
+    }
+
+    /** Returns the names in a response from {@code /actuator/prometheus}. */
+    static Set<String> exposed(String scraped) {
+        Set<String> names = new TreeSet<>();
+        SAMPLE.matcher(scraped).results().forEach(sample -> add(sample, names));
+        return names;
+    }
+
+    private static void add(MatchResult metric, Collection<String> names) {
+        String name = metric.group(1);
+        if (ADDED_BY_PROMETHEUS.contains(name)) {
+            return;
+        }
+        names.add(name);
+        if (metric.group(2) != null) {
+            LABEL.matcher(metric.group(2))
+                    .results()
+                    .map(label -> label.group(1))
+                    .filter(label -> !ADDED_BY_PROMETHEUS.contains(label))
+                    .forEach(label -> names.add(name + " " + label));
+        }
+    }
+}

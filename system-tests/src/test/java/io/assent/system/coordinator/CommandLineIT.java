@@ -1,0 +1,71 @@
+package io.assent.system.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Command;
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.protocol.SystemTest;
+import io.assent.system.PlainHttp;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Verifies that the coordinator jar prints its version and usage without starting a node, and that it starts after
+ * being unpacked.
+ */
+@SystemTest
+class CommandLineIT {
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"--version, Assent coordinator [0-9].*", "--help, Usage: java -jar .*"})
+    void printsAndExits(String option, String firstLine) {
+        String output = Command.of(Jvm.tool("java"), "-jar", TestJars.COORDINATOR.toString(), option)
+                .in(directory)
+                .output();
+
+        assertThat(output.lines().findFirst().orElseThrow()).matches(firstLine);
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void anUnpackedCoordinatorStartsWithItsOptions() throws IOException {
+        Path home = directory.resolve("with a space");
+        Command.of(
+                        Path.of("../deploy/unpack").toAbsolutePath().toString(),
+                        TestJars.COORDINATOR.toString(),
+                        home.toString())
+                .environment(variables -> variables.put("JAVA_HOME", System.getProperty("java.home")))
+                .output();
+        URI url = Ports.freeUrl();
+        List<String> command = List.of(
+                Jvm.tool("java"),
+                // Fails if the cache cannot be used, instead of starting slowly.
+                Runtime.version().feature() >= 25 ? "-XX:AOTMode=on" : "-Xshare:auto",
+                "@" + home.resolve("options"),
+                "-jar",
+                home.resolve("assent-coordinator.jar").toString(),
+                "--server.port=" + url.getPort(),
+                "--assent.node.data-dir=" + directory.resolve("data"));
+
+        try (ServerGroup servers = new ServerGroup(directory)) {
+            servers.start(new Server("node", url, command, directory));
+            servers.awaitReady();
+
+            assertThat(PlainHttp.post(url + "/v1/transactions", "{}").statusCode())
+                    .isEqualTo(201);
+        }
+    }
+}

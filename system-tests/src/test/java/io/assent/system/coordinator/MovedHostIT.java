@@ -1,0 +1,178 @@
+package io.assent.system.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.protocol.SystemTest;
+import io.assent.system.PlainHttp;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Verifies that a coordinator reaches a host at its new address without a restart. A recreated container keeps its name
+ * but gets a new address.
+ */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs more than one loopback address")
+@SystemTest
+class MovedHostIT {
+
+    private static final JsonMapper JSON = JsonMapper.builder().build();
+
+    /** Shorter than the 30 seconds for which the JDK caches an address by default. */
+    private static final String TIMEOUT = "PT20S";
+
+    @TempDir
+    Path directory;
+
+    @AutoClose
+    private ServerGroup servers;
+
+    @BeforeEach
+    void createGroup() {
+        servers = new ServerGroup(directory);
+    }
+
+    private List<String> program() throws IOException {
+        Path services = directory.resolve("names/META-INF/services");
+        Files.createDirectories(services);
+        Files.writeString(services.resolve("java.net.spi.InetAddressResolverProvider"), HostsInAFile.class.getName());
+        return TestJars.coordinator()
+                .programWith(
+                        List.of(
+                                directory.resolve("names"),
+                                Path.of("target", "test-classes").toAbsolutePath()),
+                        "-D" + HostsInAFile.FILE_PROPERTY + "=" + hostsFile());
+    }
+
+    private Path hostsFile() {
+        return directory.resolve("hosts");
+    }
+
+    /** Starts a participant at {@code 127.0.0.<lastOctet>} that votes YES and acknowledges every other message. */
+    private static HttpServer startParticipant(int lastOctet, int port) throws IOException {
+        InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) lastOctet});
+        HttpServer server = HttpServer.create(new InetSocketAddress(address, port), 0);
+        server.createContext("/", exchange -> {
+            ObjectNode response = JSON.createObjectNode();
+            ArrayNode replies = response.putArray("replies");
+            for (JsonNode message : JSON.readTree(exchange.getRequestBody()).path("messages")) {
+                ObjectNode reply = replies.addObject();
+                reply.set("transaction", message.path("transaction"));
+                reply.set("branch", message.path("branch"));
+                boolean isPrepare = message.path("type").asString().equals("PREPARE");
+                reply.put("type", isPrepare ? "VOTE" : "ACK");
+                if (isPrepare) {
+                    reply.put("vote", "YES");
+                }
+            }
+            byte[] body = response.toString().getBytes(StandardCharsets.UTF_8);
+            exchange.sendResponseHeaders(200, body.length);
+            try (OutputStream out = exchange.getResponseBody()) {
+                out.write(body);
+            }
+        });
+        server.start();
+        return server;
+    }
+
+    @Test
+    void aParticipantIsReachedAtItsNewAddress() throws IOException {
+        int port = Ports.free();
+        Files.writeString(hostsFile(), "bank.test 127.0.0.1");
+        String coordinator = servers.startCoordinator(program(), "--assent.delivery.allowed-hosts=bank.test")
+                .url()
+                .toString();
+        servers.awaitReady();
+
+        HttpServer before = startParticipant(1, port);
+        commit(coordinator, port);
+        before.stop(0);
+        Files.writeString(hostsFile(), "bank.test 127.0.0.2");
+        HttpServer after = startParticipant(2, port);
+        commit(coordinator, port);
+        after.stop(0);
+    }
+
+    @Test
+    void aCoordinatorIsReachedAtItsNewAddress() throws IOException {
+        List<Integer> ports = Ports.free(6);
+        Files.writeString(hostsFile(), "n3.test 127.0.0.1");
+        startNode(1, ports, "127.0.0.1");
+        startNode(2, ports, "127.0.0.1");
+        Server moving = startNode(3, ports, "127.0.0.1");
+        servers.awaitReady();
+
+        Files.writeString(hostsFile(), "n3.test 127.0.0.2");
+        moving.kill();
+        Server moved = startNode(3, ports, "127.0.0.2");
+
+        // The node becomes ready once the leader has replicated the entries that it missed.
+        new ClusterClient(Timeouts.CONDITION).awaitReady(moved);
+        Polling.until(
+                "n1 reports the moved node as up",
+                Timeouts.CONDITION,
+                () -> reportsMovedNodeUp("http://127.0.0.1:" + ports.get(0)));
+    }
+
+    private boolean reportsMovedNodeUp(String url) {
+        try {
+            return JSON.readTree(PlainHttp.get(url + "/v1/cluster").body())
+                    .at("/nodes/2/state")
+                    .asString()
+                    .equals("UP");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private Server startNode(int number, List<Integer> ports, String address) throws IOException {
+        List<String> properties = new ArrayList<>(List.of(
+                "--assent.node.id=n" + number, "--assent.node.data-dir=" + directory.resolve("data-n" + number)));
+        for (int i = 0; i < 3; i++) {
+            String host = i == 2 ? "n3.test" : "127.0.0.1";
+            String node = "--assent.cluster.nodes[" + i + "].";
+            properties.add(node + "id=n" + (i + 1));
+            properties.add(node + "url=http://" + host + ":" + ports.get(i));
+            properties.add(node + "raft=" + host + ":" + ports.get(i + 3));
+        }
+        return servers.start(
+                "n" + number, URI.create("http://" + address + ":" + ports.get(number - 1)), program(), properties);
+    }
+
+    private void commit(String coordinator, int port) throws IOException {
+        HttpResponse<String> begun =
+                PlainHttp.post(coordinator + "/v1/transactions", "{\"timeout\":\"" + TIMEOUT + "\"}");
+        String id = JSON.readTree(begun.body()).path("id").asString();
+        HttpResponse<String> committed = PlainHttp.post(
+                coordinator + "/v1/transactions/" + id + "/commit",
+                "{\"wait\":\"PT60S\",\"branches\":[{\"participant\":\"bank\",\"endpoint\":\"http://bank.test:" + port
+                        + "/\"}]}");
+        assertThat(committed.statusCode()).as(committed.body()).isEqualTo(200);
+    }
+}

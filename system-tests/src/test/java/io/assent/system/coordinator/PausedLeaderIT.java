@@ -1,0 +1,172 @@
+package io.assent.system.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.protocol.SystemTest;
+import io.assent.system.PlainHttp;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Verifies that a leader that is paused, and replaced without noticing, returns no stale state when it resumes. */
+@SystemTest
+class PausedLeaderIT {
+
+    private static final int NODES = 3;
+
+    @TempDir
+    Path directory;
+
+    private final List<Server> nodes = new ArrayList<>();
+    private final List<String> urls = new ArrayList<>();
+
+    @AutoClose
+    private ServerGroup servers;
+
+    @BeforeEach
+    void startCluster() {
+        servers = new ServerGroup(directory);
+        List<Integer> ports = Ports.free(2 * NODES);
+        List<String> cluster = new ArrayList<>();
+        for (int i = 0; i < NODES; i++) {
+            urls.add("http://127.0.0.1:" + ports.get(i));
+            String node = "--assent.cluster.nodes[" + i + "].";
+            cluster.add(node + "id=n" + i);
+            cluster.add(node + "url=" + urls.get(i));
+            cluster.add(node + "raft=127.0.0.1:" + ports.get(NODES + i));
+        }
+        for (int i = 0; i < NODES; i++) {
+            List<String> properties = new ArrayList<>(cluster);
+            properties.add("--assent.node.id=n" + i);
+            properties.add("--assent.node.data-dir=" + directory.resolve("data-n" + i));
+            nodes.add(servers.start(
+                    "n" + i, URI.create(urls.get(i)), TestJars.coordinator().program(), properties));
+        }
+        servers.awaitReady();
+    }
+
+    @Test
+    void pausedLeaderIsReplacedAndReturnsNoStaleStateAfterResuming() throws Exception {
+        int oldLeader = awaitLeaderOtherThan(-1, 0);
+        String open = begin(urls.get(oldLeader));
+        nodes.get(oldLeader).signal("STOP");
+        int witness = (oldLeader + 1) % NODES;
+        int newLeader = awaitLeaderOtherThan(oldLeader, witness);
+
+        String committed = begin(urls.get(witness));
+        assertThat(commit(urls.get(newLeader), committed).statusCode()).isEqualTo(200);
+        assertThat(stringField(
+                        "code", read(urls.get(witness), open, "linearizable").body()))
+                .isEqualTo("COORDINATOR_LOST");
+
+        nodes.get(oldLeader).signal("CONT");
+        // Until it learns of its successor, the old leader must report the outcome as unknown, never its stale state.
+        for (String consistency : List.of("linearizable", "bounded")) {
+            assertNotStale(read(urls.get(oldLeader), open, consistency), "ABORTED");
+            assertNotStale(read(urls.get(oldLeader), committed, consistency), "COMMITTED");
+        }
+        HttpResponse<String> tooLate = commit(urls.get(oldLeader), open);
+        assertThat(tooLate.statusCode()).as(tooLate.body()).isIn(202, 409, 503);
+
+        Polling.until("the old leader reports the abort", Timeouts.CONDITION, () -> isAborted(oldLeader, open));
+        Polling.until(
+                "the old leader has replicated the commit",
+                Timeouts.CONDITION,
+                () -> outcome(oldLeader, committed, "local").equals("COMMITTED"));
+        assertThat(stringField(
+                        "code", read(urls.get(newLeader), open, "linearizable").body()))
+                .isEqualTo("COORDINATOR_LOST");
+    }
+
+    private static void assertNotStale(HttpResponse<String> response, String expectedOutcome) {
+        assertThat(response.statusCode()).as(response.body()).isIn(200, 202, 503);
+        if (response.statusCode() == 200) {
+            assertThat(stringField("outcome", response.body())).isEqualTo(expectedOutcome);
+        }
+    }
+
+    private boolean isAborted(int node, String id) {
+        try {
+            HttpResponse<String> response = commit(urls.get(node), id);
+            return response.statusCode() == 409
+                    && response.body().contains("transaction-aborted")
+                    && outcome(node, id, "linearizable").equals("ABORTED");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private String outcome(int node, String id, String consistency) {
+        try {
+            return stringField("outcome", read(urls.get(node), id, consistency).body());
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Waits until the witness reports a leader other than the given node, and returns that leader. */
+    private int awaitLeaderOtherThan(int node, int witness) {
+        List<Integer> seen = new ArrayList<>();
+        Polling.until("another node leads", Timeouts.CONDITION, () -> {
+            String leader = leader(urls.get(witness));
+            if (!leader.matches("n[0-9]") || leader.equals("n" + node)) {
+                return false;
+            }
+            seen.add(Integer.parseInt(leader.substring(1)));
+            return true;
+        });
+        return seen.getLast();
+    }
+
+    private String leader(String url) {
+        try {
+            return stringField("leader", PlainHttp.get(url + "/v1/cluster").body());
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Begins a transaction, retrying while an election is in progress. */
+    private String begin(String url) {
+        List<String> ids = new ArrayList<>();
+        Polling.until("a transaction begins at " + url, Timeouts.CONDITION, () -> {
+            try {
+                HttpResponse<String> response = PlainHttp.post(url + "/v1/transactions", "{\"timeout\":\"PT10M\"}");
+                ids.add(stringField("id", response.body()));
+                return response.statusCode() == 201;
+            } catch (IOException e) {
+                return false;
+            }
+        });
+        return ids.getLast();
+    }
+
+    private HttpResponse<String> commit(String url, String id) throws IOException {
+        return PlainHttp.post(url + "/v1/transactions/" + id + "/commit", "{\"branches\":[],\"wait\":\"PT5S\"}");
+    }
+
+    private HttpResponse<String> read(String url, String id, String consistency) throws IOException {
+        return PlainHttp.get(url + "/v1/transactions/" + id + "?consistency=" + consistency);
+    }
+
+    /** Returns the value of the first string field with this name, or an empty string if there is none. */
+    private static String stringField(String field, String json) {
+        Matcher matcher = Pattern.compile("\"" + field + "\":\"([^\"]*)\"").matcher(json);
+        return matcher.find() ? matcher.group(1) : "";
+    }
+}

@@ -1,0 +1,101 @@
+package io.assent.system.deployment;
+
+import io.assent.system.Maven;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Properties;
+import java.util.jar.JarFile;
+import java.util.stream.Stream;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.util.FileSystemUtils;
+import org.springframework.web.client.RestClient;
+
+/**
+ * Runs Maven as an external user would, with a separate local repository. That repository holds the artifacts that
+ * {@code mvn install} of this project would put there. All other artifacts come from the files that this build has
+ * downloaded, never from the network.
+ *
+ * @param directory the directory of the Maven settings, the repository and the projects
+ * @param version the version of Assent
+ */
+record ExternalBuild(Path directory, String version) {
+
+    private static final Path ROOT = Path.of("..");
+
+    /** Creates a build in the directory and installs the SDK's artifacts in its repository. */
+    static ExternalBuild in(Path directory) throws IOException {
+        Path sdk = jar("participant-sdk");
+        ExternalBuild build = new ExternalBuild(directory, version(sdk));
+        build.install("assent", ".pom", ROOT.resolve("pom.xml"));
+        for (String module : List.of("protocol", "participant-sdk")) {
+            build.install("assent-" + module, ".pom", ROOT.resolve(module).resolve("pom.xml"));
+            build.install("assent-" + module, ".jar", jar(module));
+        }
+        Files.writeString(
+                directory.resolve("settings.xml"), """
+                <settings>
+                    <localRepository>%s</localRepository>
+                    <mirrors>
+                        <mirror>
+                            <id>fetched</id>
+                            <mirrorOf>*</mirrorOf>
+                            <url>%s</url>
+                        </mirror>
+                    </mirrors>
+                </settings>
+                """.formatted(directory.resolve("repository"), sourceRepository()));
+        return build;
+    }
+
+    private static Path jar(String module) throws IOException {
+        String name = "assent-" + module + "-[0-9.]+(-SNAPSHOT)?\\.jar";
+        try (Stream<Path> files = Files.list(ROOT.resolve(module).resolve("target"))) {
+            return files.filter(file -> String.valueOf(file.getFileName()).matches(name))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    private static String version(Path sdk) throws IOException {
+        try (JarFile file = new JarFile(sdk.toFile())) {
+            Properties properties = new Properties();
+            properties.load(file.getInputStream(
+                    file.getJarEntry("META-INF/maven/io.assent/assent-participant-sdk/pom.properties")));
+            return properties.getProperty("version");
+        }
+    }
+
+    private void install(String artifact, String extension, Path file) throws IOException {
+        Path folder = directory.resolve(Path.of("repository", "io", "assent", artifact, version));
+        Files.copy(file, Files.createDirectories(folder).resolve(artifact + "-" + version + extension));
+    }
+
+    /** Returns the local repository from which this project's own build resolved its libraries. */
+    private static URI sourceRepository() {
+        String jar = RestClient.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toString();
+        return URI.create(jar).resolve("../../../../");
+    }
+
+    /** Builds a copy of the project and returns its jar, which is named after the project. */
+    Path buildJar(Path project) throws IOException {
+        String name = String.valueOf(project.getFileName());
+        Path copy = directory.resolve("projects").resolve(name);
+        FileSystemUtils.copyRecursively(project, copy);
+        Path pom = copy.resolve("pom.xml");
+        Files.writeString(
+                pom,
+                Files.readString(pom)
+                        .replace("@spring-boot.version@", SpringBootVersion.getVersion())
+                        .replace("@assent.version@", version));
+        Maven.command("-s", directory.resolve("settings.xml").toString(), "-f", pom.toString(), "package")
+                .output();
+        return copy.resolve("target").resolve(name + ".jar");
+    }
+}

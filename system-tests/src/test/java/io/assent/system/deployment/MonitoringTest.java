@@ -1,0 +1,95 @@
+package io.assent.system.deployment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.protocol.SystemTest;
+import io.assent.system.RequiredProgram;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
+
+/** Verifies that the alerts fire under the right conditions and link to instructions for operators. */
+class MonitoringTest {
+
+    private static final Path PROMETHEUS = Path.of("..", "deploy", "prometheus");
+    private static final Path DOCS = Path.of("..", "docs");
+    private static final RequiredProgram PROMTOOL = new RequiredProgram("promtool", "prometheus");
+
+    /** The part of an alert that this test reads. */
+    private record Alert(String name, String summary, String runbook) {
+
+        static Alert of(Map<String, ?> rule) {
+            Map<?, ?> annotations = (Map<?, ?>) rule.get("annotations");
+            return new Alert(
+                    String.valueOf(rule.get("alert")),
+                    String.valueOf(annotations.get("summary")),
+                    String.valueOf(annotations.get("runbook")));
+        }
+    }
+
+    private static List<Alert> alerts() throws IOException {
+        Map<String, List<Map<String, List<Map<String, ?>>>>> file =
+                new Yaml().load(Files.readString(PROMETHEUS.resolve("alerts.yaml")));
+        return file.get("groups").stream()
+                .flatMap(group -> group.get("rules").stream())
+                .map(Alert::of)
+                .toList();
+    }
+
+    @Test
+    @SystemTest
+    void eachAlertFiresOnlyForItsCondition() {
+        PROMTOOL.check("test", "rules", PROMETHEUS.resolve("alerts-test.yaml").toString());
+    }
+
+    @Test
+    void everyAlertHasATest() throws IOException {
+        String tests = Files.readString(PROMETHEUS.resolve("alerts-test.yaml"));
+
+        assertThat(alerts())
+                .isNotEmpty()
+                .allSatisfy(alert -> assertThat(tests).contains("alertname=\"" + alert.name() + "\""));
+    }
+
+    @Test
+    @SystemTest
+    void prometheusConfigurationIsValid() {
+        PROMTOOL.check(
+                "check",
+                "config",
+                "--syntax-only",
+                PROMETHEUS.resolve("prometheus.yaml").toString());
+    }
+
+    @Test
+    void theManualExplainsEveryAlert() throws IOException {
+        String manual = Files.readString(DOCS.resolve("running.md"));
+
+        assertThat(alerts()).allSatisfy(alert -> {
+            assertThat(alert.summary()).isNotBlank();
+            assertThat(manual).contains("| `" + alert.name() + "` |");
+        });
+    }
+
+    @Test
+    void everyAlertLinksToARunbookSection() throws IOException {
+        Path runbook = DOCS.resolve("runbook.md");
+        List<String> sections = Pattern.compile("(?m)^#+ (.*)$")
+                .matcher(Files.readString(runbook))
+                .results()
+                .map(heading -> heading.group(1)
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^a-z0-9 -]", "")
+                        .replace(' ', '-'))
+                .map(anchor -> "docs/runbook.md#" + anchor)
+                .toList();
+
+        assertThat(alerts()).extracting(Alert::runbook).isSubsetOf(sections);
+    }
+}

@@ -1,0 +1,192 @@
+package io.assent.system.documentation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Command;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.protocol.SystemTest;
+import io.assent.system.PlainHttp;
+import io.assent.system.RequiredProgram;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the example clients from the documentation, unmodified. */
+@SystemTest
+class DocumentedClientsIT {
+
+    private static final Path EXAMPLES =
+            Path.of("..", "docs", "examples").toAbsolutePath().normalize();
+
+    @TempDir
+    static Path coordinatorDirectory;
+
+    @AutoClose
+    private static ServerGroup servers;
+
+    private static String coordinator;
+
+    @TempDir
+    Path directory;
+
+    @AutoClose("kill")
+    private ChildProcess participant;
+
+    private String stock;
+
+    @BeforeAll
+    static void startCoordinator() {
+        new RequiredProgram("python3", "python3").assumeInstalled();
+        new RequiredProgram("curl", "curl").assumeInstalled();
+        servers = new ServerGroup(coordinatorDirectory);
+        coordinator =
+                servers.startCoordinator(TestJars.coordinator().program()).url().toString();
+        servers.awaitReady();
+    }
+
+    @BeforeEach
+    void startParticipant() {
+        int port = Ports.free();
+        stock = "http://127.0.0.1:" + port;
+        List<String> command = List.of(
+                "python3",
+                EXAMPLES.resolve("participant.py").toString(),
+                Integer.toString(port),
+                coordinator,
+                directory.resolve("stock.db").toString());
+        participant = new ChildProcess("participant", command, directory);
+        participant.start();
+        participant.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(stock) == 200);
+    }
+
+    @Test
+    void curlClientCommits() throws Exception {
+        String output = order("commit");
+
+        assertThat(output.lines())
+                .hasSize(2)
+                .allSatisfy(line -> assertThat(line).contains("\"COMMITTED\""));
+        assertThat(PlainHttp.get(stock).body()).isEqualTo("{\"free\": 97, \"sold\": 3}");
+    }
+
+    @Test
+    void curlClientAborts() throws Exception {
+        String output = order("abort");
+
+        assertThat(output).contains("\"outcome\":\"ABORTED\"").contains("changed my mind");
+        Polling.until("the stock is free again", Timeouts.CONDITION, () -> freeStock() == 100);
+    }
+
+    @Test
+    void participantKilledWhilePreparedLooksUpTheOutcome() throws Exception {
+        String id = begin();
+        reserve(id);
+        assertThat(sendMessage(id, "PREPARE", 1, 1, "stock")).contains("YES");
+        PlainHttp.post(coordinator + "/v1/transactions/" + id + "/abort", "{}");
+
+        participant.kill();
+        participant.start();
+
+        Polling.until("the stock is free again", Timeouts.CONDITION, () -> freeStock() == 100);
+        assertThat(participant.isAlive()).isTrue();
+    }
+
+    @Test
+    void participantVotesYesOnlyIfTheCallCountMatchesAndRepeatsItsVote() throws Exception {
+        String matching = begin();
+        reserve(matching);
+        String mismatched = begin();
+        reserve(mismatched);
+
+        assertThat(sendMessage(matching, "PREPARE", 2, 1, "stock")).contains("YES");
+        assertThat(sendMessage(matching, "PREPARE", 2, 1, "stock")).contains("YES");
+        assertThat(sendMessage(matching, "PREPARE", 1, 1, "stock"))
+                .as("response to a message from an older term")
+                .contains("\"replies\": []");
+        assertThat(sendMessage(mismatched, "PREPARE", 2, 2, "stock")).contains("NO");
+        assertThat(sendMessage(mismatched, "PREPARE", 2, 1, "stock"))
+                .as("repeated vote")
+                .contains("NO");
+        assertThat(freeStock()).isEqualTo(95);
+    }
+
+    @Test
+    void participantRemembersTheAbortOfAnUnknownTransaction() throws Exception {
+        String id = begin();
+
+        assertThat(sendMessage(id, "ABORT", 1, 0, "stock")).contains("ACK");
+
+        assertThat(reserve(id).statusCode()).isEqualTo(409);
+        assertThat(sendMessage(id, "PREPARE", 1, 0, "stock")).contains("NO");
+        assertThat(freeStock()).isEqualTo(100);
+    }
+
+    @Test
+    void participantRollsBackWhenTheCommitExcludesItsBranch() throws Exception {
+        String id = begin();
+        reserve(id);
+        sendMessage(id, "PREPARE", 1, 1, "stock");
+
+        assertThat(sendMessage(id, "COMMIT", 1, 1, "shop")).contains("ACK");
+
+        assertThat(freeStock()).isEqualTo(100);
+        assertThat(sendMessage(id, "COMMIT", 1, 1, "stock")).contains("\"replies\": []");
+    }
+
+    @Test
+    void participantCommitsOnceAndAcknowledgesARetry() throws Exception {
+        String id = begin();
+        reserve(id);
+        sendMessage(id, "PREPARE", 1, 1, "stock");
+
+        assertThat(sendMessage(id, "COMMIT", 1, 1, "stock")).contains("ACK");
+        assertThat(sendMessage(id, "COMMIT", 1, 1, "stock")).contains("ACK");
+        assertThat(sendMessage(id, "NEWS", 1, 1, "stock"))
+                .as("response to an unknown message type")
+                .contains("\"replies\": []");
+
+        assertThat(PlainHttp.get(stock).body()).isEqualTo("{\"free\": 95, \"sold\": 5}");
+    }
+
+    private String begin() throws IOException {
+        String begun = PlainHttp.post(coordinator + "/v1/transactions", "{}").body();
+        return begun.replaceAll(".*\"id\":\"([^\"]*)\".*", "$1");
+    }
+
+    private HttpResponse<String> reserve(String id) throws IOException {
+        return PlainHttp.post(stock + "/reserve", "{\"quantity\":5}", "Assent-Transaction", id);
+    }
+
+    /** Sends the participant a message as the coordinator of this term would, and returns the response body. */
+    private String sendMessage(String id, String type, int term, int calls, String member) throws IOException {
+        String message = """
+                {"messages":[{"transaction":"%s","branch":"stock","type":"%s","protocol":"TWO_PHASE","term":%d,
+                "calls":%d,"participants":[{"participant":"%s"}]}]}""".formatted(id, type, term, calls, member);
+        return PlainHttp.post(stock + "/assent", message).body();
+    }
+
+    private int freeStock() {
+        try {
+            String response = PlainHttp.get(stock).body();
+            return Integer.parseInt(response.replaceAll(".*\"free\": (\\d+).*", "$1"));
+        } catch (IOException e) {
+            return -1;
+        }
+    }
+
+    private String order(String decision) {
+        return Command.of(EXAMPLES.resolve("order.sh").toString(), coordinator, stock, decision)
+                .output();
+    }
+}

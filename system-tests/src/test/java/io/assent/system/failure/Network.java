@@ -1,0 +1,211 @@
+package io.assent.system.failure;
+
+import io.assent.demo.cluster.LocalCluster;
+import io.assent.launcher.Command;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A virtual network with one host for each server, to which this process is connected. Each host is a network
+ * namespace, as is the switch between them. The local machine gets one additional interface.
+ *
+ * <p>Hosts can be partitioned. Packets between them then go to an unused Ethernet address and are silently dropped.
+ * This process still reaches every host.
+ *
+ * <p>The names contain the ID of this process, so that the next run can find and remove what a killed run left behind.
+ */
+final class Network implements AutoCloseable {
+
+    private static final String PREFIX = "assent-test-";
+    private static final Pattern NAME = Pattern.compile("(?m)^(" + PREFIX + "([0-9]+)-\\S+)");
+    private static final String UNUSED_MAC_ADDRESS = "06:00:00:00:00:00";
+    private static final int SUBNETS = 250;
+
+    private final String namespacePrefix = PREFIX + ProcessHandle.current().pid() + "-";
+    private final String hub = namespacePrefix + "hub";
+    private final String uplink = "assent" + ProcessHandle.current().pid();
+    private final String subnet;
+    private final Map<String, String> addresses = new TreeMap<>();
+    private final List<Cut> cuts = new ArrayList<>();
+    private final Thread shutdownHook = new Thread(this::remove);
+
+    /** A blocked direction between two hosts. */
+    private record Cut(String from, String to) {}
+
+    private Network(List<String> hosts) {
+        this.subnet = findFreeSubnet();
+        for (int i = 0; i < hosts.size(); i++) {
+            addresses.put(hosts.get(i), subnet + (i + 1));
+        }
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+    }
+
+    /** Returns the reason why this machine cannot create such a network, if there is one. */
+    static Optional<String> unavailableReason() {
+        if (!Command.isInstalled("ip")) {
+            return Optional.of("the command ip is missing (package iproute2)");
+        }
+        String probe = PREFIX + ProcessHandle.current().pid() + "-probe";
+        Optional<String> failure = ipCommand("netns", "add", probe).outputIfFailed();
+        tryRun("netns", "del", probe);
+        return failure.map(output -> "this user may not create network namespaces: " + output);
+    }
+
+    /** Creates a network with these hosts. */
+    static Network of(List<String> hosts) {
+        removeLeftovers();
+        Network network = new Network(hosts);
+        boolean complete = false;
+        try {
+            network.connect();
+            complete = true;
+            return network;
+        } finally {
+            if (!complete) {
+                network.close();
+            }
+        }
+    }
+
+    private static String findFreeSubnet() {
+        String taken = ip("-4", "-o", "addr");
+        int first = (int) (ProcessHandle.current().pid() % SUBNETS);
+        return IntStream.range(0, SUBNETS)
+                .mapToObj(n -> "10.78." + (1 + (first + n) % SUBNETS) + ".")
+                .filter(candidate -> !taken.contains(" " + candidate))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("All networks 10.78.* are taken"));
+    }
+
+    private void connect() {
+        ip("netns", "add", hub);
+        ipInNamespace(hub, "link", "add", "name", "switch", "type", "bridge");
+        ipInNamespace(hub, "link", "set", "switch", "up");
+        String pid = Long.toString(ProcessHandle.current().pid());
+        ipInNamespace(hub, "link", "add", "uplink", "type", "veth", "peer", "name", uplink, "netns", pid);
+        ipInNamespace(hub, "link", "set", "uplink", "master", "switch", "up");
+        ip("addr", "add", subnet + "254/24", "dev", uplink);
+        ip("link", "set", uplink, "up");
+        addresses.forEach((host, address) -> {
+            String namespace = namespacePrefix + host;
+            ip("netns", "add", namespace);
+            ipInNamespace(namespace, "link", "set", "lo", "up");
+            ipInNamespace(hub, "link", "add", host, "type", "veth", "peer", "name", "eth", "netns", namespace);
+            ipInNamespace(hub, "link", "set", host, "master", "switch", "up");
+            ipInNamespace(namespace, "addr", "add", address + "/24", "dev", "eth");
+            ipInNamespace(namespace, "link", "set", "eth", "up");
+        });
+    }
+
+    /** Returns the address range of all hosts in CIDR notation. */
+    String range() {
+        return subnet + "0/24";
+    }
+
+    /** Returns the host on which the server with this name runs. */
+    LocalCluster.Host host(String host) {
+        return new LocalCluster.Host(address(host), List.of("ip", "netns", "exec", namespacePrefix + host));
+    }
+
+    private String address(String host) {
+        String address = addresses.get(host);
+        if (address == null) {
+            throw new IllegalStateException("There is no host " + host);
+        }
+        return address;
+    }
+
+    /** Drops all traffic between the two groups of hosts, in both directions, until {@link #heal} is called. */
+    void cut(Collection<String> oneSide, Collection<String> otherSide) {
+        for (String one : oneSide) {
+            for (String other : otherSide) {
+                cut(new Cut(one, other));
+                cut(new Cut(other, one));
+            }
+        }
+    }
+
+    private void cut(Cut cut) {
+        cuts.add(cut);
+        ipInNamespace(
+                namespacePrefix + cut.from(),
+                "neigh",
+                "replace",
+                address(cut.to()),
+                "lladdr",
+                UNUSED_MAC_ADDRESS,
+                "nud",
+                "permanent",
+                "dev",
+                "eth");
+    }
+
+    /** Restores all traffic. */
+    void heal() {
+        cuts.forEach(
+                cut -> ipInNamespace(namespacePrefix + cut.from(), "neigh", "del", address(cut.to()), "dev", "eth"));
+        cuts.clear();
+    }
+
+    /** Removes the network and kills the processes that still run on its hosts. */
+    @Override
+    public void close() {
+        remove();
+        try {
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        } catch (IllegalStateException e) {
+            // The JVM is shutting down. The hook also runs, and finds nothing to remove.
+        }
+    }
+
+    private void remove() {
+        tryRun("link", "del", uplink);
+        addresses.keySet().forEach(host -> remove(namespacePrefix + host));
+        remove(hub);
+    }
+
+    private static void removeLeftovers() {
+        Matcher name = NAME.matcher(ip("netns", "list"));
+        while (name.find()) {
+            if (ProcessHandle.of(Long.parseLong(name.group(2))).isEmpty()) {
+                remove(name.group(1));
+            }
+        }
+    }
+
+    private static void remove(String namespace) {
+        tryRun("netns", "pids", namespace)
+                .lines()
+                .filter(line -> line.matches("[0-9]+"))
+                .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
+                .forEach(ProcessHandle::destroyForcibly);
+        tryRun("netns", "del", namespace);
+    }
+
+    private static void ipInNamespace(String namespace, String... arguments) {
+        List<String> all = new ArrayList<>(List.of("-n", namespace));
+        all.addAll(List.of(arguments));
+        ip(all.toArray(String[]::new));
+    }
+
+    private static String ip(String... arguments) {
+        return ipCommand(arguments).output();
+    }
+
+    /** Returns the command's output, or an empty string if it fails. */
+    private static String tryRun(String... arguments) {
+        return ipCommand(arguments).outputIfSuccessful().orElse("");
+    }
+
+    private static Command ipCommand(String... arguments) {
+        return Command.of(Stream.concat(Stream.of("ip"), Stream.of(arguments)).toList());
+    }
+}
