@@ -89,7 +89,18 @@
 
         <!-- Set by modules whose tests have Mockito on the class path. -->
         <test.agent/>
-        <test.argLine>-Xmx1500m --enable-native-access=ALL-UNNAMED ${test.agent}</test.argLine>
+        <!-- Most test JVMs are too short-lived to repay the optimising compiler. -->
+        <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -XX:MetaspaceSize=256m</test.jvm>
+        <!-- Saves page faults, which are expensive in virtual machines. The option exists only on Linux. -->
+        <test.hugePages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.hugePages>
+        <test.argLine>-Xmx1500m ${test.jvm} ${test.hugePages} --enable-native-access=ALL-UNNAMED ${test.agent}</test.argLine>
+        <test.forks>1</test.forks>
+        <test.timeoutSeconds>1800</test.timeoutSeconds>
+
+        <!-- The default tier leaves out the tests marked @SystemTest. See the profiles "system" and "full". -->
+        <excludedGroups>system</excludedGroups>
+
+        <classes.directory>classes</classes.directory>
     </properties>
 
     <dependencyManagement>
@@ -241,6 +252,7 @@
     </dependencyManagement>
 
     <build>
+        <outputDirectory>${project.build.directory}/${classes.directory}</outputDirectory>
         <pluginManagement>
             <plugins>
                 <plugin>
@@ -253,74 +265,19 @@
                     <artifactId>maven-compiler-plugin</artifactId>
                     <configuration>
                         <parameters>true</parameters>
-                        <!-- Error Prone needs the compiler's internals (-J below), so the compiler has its own process. -->
-                        <fork>true</fork>
                         <annotationProcessorPathsUseDepMgmt>true</annotationProcessorPathsUseDepMgmt>
-                        <annotationProcessorPaths>
-                            <path>
-                                <groupId>com.google.errorprone</groupId>
-                                <artifactId>error_prone_core</artifactId>
-                                <version>${error-prone.version}</version>
-                            </path>
-                            <path>
-                                <groupId>com.uber.nullaway</groupId>
-                                <artifactId>nullaway</artifactId>
-                                <version>${nullaway.version}</version>
-                            </path>
-                        </annotationProcessorPaths>
-                        <compilerArgs>
-                            <!-- Off: processing (annotations that only the container reads have no processor), classfile
-                                 (libraries refer to annotations that they do not ship), path (a module may have
-                                 no sources yet, a library's manifest may name files that are not there), serial (nothing
-                                 here is serialized by Java, the ids would be noise in every exception). -->
-                            <arg>-Xlint:all,-processing,-classfile,-path,-serial</arg>
-                            <arg>-Werror</arg>
-                            <arg>-XDcompilePolicy=simple</arg>
-                            <arg>--should-stop=ifError=FLOW</arg>
-                            <!-- NullAway reads type annotations of class files; JDK 21 keeps them only when asked. -->
-                            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                            <!-- Guava inside Error Prone uses Unsafe; JDK 24 and later would warn on every build. -->
-                            <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                        </compilerArgs>
                     </configuration>
-                    <executions>
-                        <execution>
-                            <id>default-compile</id>
-                            <configuration>
-                                <compilerArgs combine.children="append">
-                                    <arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.assent -XepOpt:NullAway:JSpecifyMode=true</arg>
-                                </compilerArgs>
-                            </configuration>
-                        </execution>
-                        <execution>
-                            <id>default-testCompile</id>
-                            <configuration>
-                                <compilerArgs combine.children="append">
-                                    <arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:OFF</arg>
-                                </compilerArgs>
-                            </configuration>
-                        </execution>
-                    </executions>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-surefire-plugin</artifactId>
                     <configuration>
                         <argLine>${test.argLine}</argLine>
-                        <forkCount>1</forkCount>
+                        <forkCount>${test.forks}</forkCount>
                         <reuseForks>true</reuseForks>
-                        <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
+                        <forkedProcessTimeoutInSeconds>${test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
                         <trimStackTrace>true</trimStackTrace>
+                        <redirectTestOutputToFile>true</redirectTestOutputToFile>
                         <includes>
                             <include>**/*Test.java</include>
                         </includes>
@@ -331,15 +288,16 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <configuration>
                         <argLine>${test.argLine}</argLine>
-                        <forkCount>1</forkCount>
+                        <forkCount>${test.forks}</forkCount>
                         <reuseForks>true</reuseForks>
-                        <forkedProcessTimeoutInSeconds>3000</forkedProcessTimeoutInSeconds>
+                        <forkedProcessTimeoutInSeconds>${test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
                         <trimStackTrace>true</trimStackTrace>
+                        <redirectTestOutputToFile>true</redirectTestOutputToFile>
                         <includes>
                             <include>**/*IT.java</include>
                         </includes>
                         <systemPropertyVariables>
-                            <!-- For the test that builds a project of somebody else. -->
+                            <!-- For the tests that build external projects and earlier releases. -->
                             <maven.home>${maven.home}</maven.home>
                         </systemPropertyVariables>
                     </configuration>
@@ -383,22 +341,6 @@
             </plugins>
         </pluginManagement>
         <plugins>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-toolchains-plugin</artifactId>
-                <executions>
-                    <execution>
-                        <!-- Maven prints this id when the goal fails: it is the advice. -->
-                        <id>install-a-JDK-of-version-21-or-newer</id>
-                        <goals>
-                            <goal>select-jdk-toolchain</goal>
-                        </goals>
-                        <configuration>
-                            <version>[21,)</version>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-enforcer-plugin</artifactId>
@@ -496,6 +438,147 @@
 
     <profiles>
         <profile>
+            <!-- The second test tier: only the tests marked @SystemTest. The default tier has done the static checks. -->
+            <id>system</id>
+            <properties>
+                <groups>system</groups>
+                <!-- A class may have tests in both tiers. Its second report must not replace the first. -->
+                <surefire.reportNameSuffix>system</surefire.reportNameSuffix>
+                <excludedGroups/>
+                <test.forks>2</test.forks>
+                <maven.source.skip>true</maven.source.skip>
+                <checkstyle.skip>true</checkstyle.skip>
+                <spotless.check.skip>true</spotless.check.skip>
+                <exec.skip>true</exec.skip>
+            </properties>
+        </profile>
+        <profile>
+            <!-- The third test tier: the tests marked @Sampled, with every crash point and the long simulation. -->
+            <id>full</id>
+            <properties>
+                <groups>sampled</groups>
+                <surefire.reportNameSuffix>full</surefire.reportNameSuffix>
+                <excludedGroups/>
+                <test.timeoutSeconds>14400</test.timeoutSeconds>
+            </properties>
+            <build>
+                <pluginManagement>
+                    <plugins>
+                        <plugin>
+                            <groupId>org.apache.maven.plugins</groupId>
+                            <artifactId>maven-surefire-plugin</artifactId>
+                            <configuration>
+                                <systemPropertyVariables>
+                                    <assent.sim.seeds>100000</assent.sim.seeds>
+                                </systemPropertyVariables>
+                            </configuration>
+                        </plugin>
+                        <plugin>
+                            <groupId>org.apache.maven.plugins</groupId>
+                            <artifactId>maven-failsafe-plugin</artifactId>
+                            <configuration>
+                                <systemPropertyVariables>
+                                    <assent.tour>whole</assent.tour>
+                                </systemPropertyVariables>
+                            </configuration>
+                        </plugin>
+                    </plugins>
+                </pluginManagement>
+            </build>
+        </profile>
+        <profile>
+            <!-- A build with -Dmaven.test.skip, such as that of ./demo, also skips the static analysis. Its classes go to
+                 a separate directory, because a later "mvn verify" would take them for up to date and not analyse them. -->
+            <id>no-tests</id>
+            <activation>
+                <property>
+                    <name>maven.test.skip</name>
+                </property>
+            </activation>
+            <properties>
+                <classes.directory>unchecked-classes</classes.directory>
+            </properties>
+        </profile>
+        <profile>
+            <id>static-analysis</id>
+            <activation>
+                <property>
+                    <name>!maven.test.skip</name>
+                </property>
+            </activation>
+            <build>
+                <pluginManagement>
+                    <plugins>
+                        <plugin>
+                            <groupId>org.apache.maven.plugins</groupId>
+                            <artifactId>maven-compiler-plugin</artifactId>
+                            <configuration>
+                                <!-- Error Prone needs the compiler's internals (-J below), so the compiler has its own process. -->
+                                <fork>true</fork>
+                                <annotationProcessorPaths>
+                                    <path>
+                                        <groupId>com.google.errorprone</groupId>
+                                        <artifactId>error_prone_core</artifactId>
+                                        <version>${error-prone.version}</version>
+                                    </path>
+                                    <path>
+                                        <groupId>com.uber.nullaway</groupId>
+                                        <artifactId>nullaway</artifactId>
+                                        <version>${nullaway.version}</version>
+                                    </path>
+                                </annotationProcessorPaths>
+                                <compilerArgs>
+                                    <!-- Off: processing (annotations that only the container reads have no processor), classfile
+                                         (libraries refer to annotations that they do not ship), path (a module may have
+                                         no sources yet, a library's manifest may name files that are not there), serial (nothing
+                                         here is serialized by Java, the ids would be noise in every exception). -->
+                                    <arg>-Xlint:all,-processing,-classfile,-path,-serial</arg>
+                                    <arg>-Werror</arg>
+                                    <arg>-XDcompilePolicy=simple</arg>
+                                    <arg>--should-stop=ifError=FLOW</arg>
+                                    <!-- NullAway reads type annotations of class files; JDK 21 keeps them only when asked. -->
+                                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                                    <!-- The compiler's process is too short-lived to repay the optimising JIT compiler. -->
+                                    <arg>-J-XX:TieredStopAtLevel=1</arg>
+                                    <arg>-J-XX:+UseSerialGC</arg>
+                                    <!-- Guava inside Error Prone uses Unsafe; JDK 24 and later would warn on every build. -->
+                                    <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                                </compilerArgs>
+                            </configuration>
+                            <executions>
+                                <execution>
+                                    <id>default-compile</id>
+                                    <configuration>
+                                        <compilerArgs combine.children="append">
+                                            <arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.assent -XepOpt:NullAway:JSpecifyMode=true</arg>
+                                        </compilerArgs>
+                                    </configuration>
+                                </execution>
+                                <execution>
+                                    <id>default-testCompile</id>
+                                    <configuration>
+                                        <compilerArgs combine.children="append">
+                                            <arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:OFF</arg>
+                                        </compilerArgs>
+                                    </configuration>
+                                </execution>
+                            </executions>
+                        </plugin>
+                    </plugins>
+                </pluginManagement>
+            </build>
+        </profile>
+        <profile>
             <id>maven-runs-on-the-language-level</id>
             <activation>
                 <jdk>[21,)</jdk>
@@ -519,8 +602,8 @@
             </build>
         </profile>
         <profile>
-            <!-- The formatter parses with the JDK that runs it, and one before 21 does not know record patterns.
-                 So the root starts this same Maven once more, on the selected JDK, for the format of all modules. -->
+            <!-- Selects an installed JDK 21 or newer for compiling and testing. The formatter parses with the JDK that
+                 runs it, so the root project starts Maven once more on the selected JDK to check all modules. -->
             <id>maven-runs-on-an-older-jdk</id>
             <activation>
                 <jdk>(,21)</jdk>
@@ -530,6 +613,22 @@
             </properties>
             <build>
                 <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-toolchains-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <!-- Maven prints this id when the goal fails: it is the advice. -->
+                                <id>install-a-JDK-of-version-21-or-newer</id>
+                                <goals>
+                                    <goal>select-jdk-toolchain</goal>
+                                </goals>
+                                <configuration>
+                                    <version>[21,)</version>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
                     <plugin>
                         <groupId>org.codehaus.mojo</groupId>
                         <artifactId>exec-maven-plugin</artifactId>

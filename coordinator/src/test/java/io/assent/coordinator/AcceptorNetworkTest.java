@@ -8,6 +8,7 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.network.AcceptorsByGroup;
 import io.assent.coordinator.paxos.network.OwnAcceptors;
+import io.assent.launcher.Ports;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.TransactionId;
@@ -20,10 +21,6 @@ import io.assent.protocol.paxoscommit.RegistrarValue.Address;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,17 +50,8 @@ class AcceptorNetworkTest {
     @TempDir
     private Path directory;
 
-    private final List<Integer> ports = freePorts();
+    private final List<Integer> ports = Ports.free(2);
     private final List<ConfigurableApplicationContext> nodes = new ArrayList<>();
-
-    private static List<Integer> freePorts() {
-        try (ServerSocket one = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket two = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return List.of(one.getLocalPort(), two.getLocalPort());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
 
     @BeforeEach
     void startBoth() {

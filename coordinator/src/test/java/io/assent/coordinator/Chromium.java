@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.launcher.Watchdog;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,7 +53,7 @@ final class Chromium implements AutoCloseable {
 
     /** Starts it with a profile of its own in this directory. */
     Chromium(Path program, Path profile) throws IOException {
-        process = new ProcessBuilder(
+        process = Watchdog.start(new ProcessBuilder(
                         program.toString(),
                         "--headless",
                         // It shows nothing but our pages, and root has no sandbox.
@@ -69,8 +70,7 @@ final class Chromium implements AutoCloseable {
                         "--user-data-dir=" + profile,
                         "about:blank")
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD));
         Path port = profile.resolve("DevToolsActivePort");
         await("the browser's port").atMost(PATIENCE).until(() -> Files.exists(port) && lines(port) > 1);
         HttpClient client = HttpClient.newHttpClient();

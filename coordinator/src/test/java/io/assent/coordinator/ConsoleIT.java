@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * An operator at the console, with a keyboard, in a real browser. {@code -Dassent.docs=write} takes the picture of the
  * documentation anew.
  */
+@SystemTest
 class ConsoleIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

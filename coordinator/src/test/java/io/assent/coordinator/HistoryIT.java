@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,6 +75,7 @@ class HistoryIT {
 
     /** The outcomes of another cluster are as unknown as those that are too old, and its history can be read. */
     @Test
+    @SystemTest
     void theConsoleShowsWhatTheLogHasForgotten() throws IOException {
         Optional<Path> program = Chromium.program();
         assumeTrue(program.isPresent(), "skipped: needs the Debian package chromium");

@@ -6,11 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
+import io.assent.launcher.Ports;
 import io.assent.protocol.api.ProblemType;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -75,20 +72,12 @@ class MissingVoteIT {
         troubles.put(answering("/page", aResponse().withBody("<html>")), "something else than {\"replies\":[...]}");
         troubles.put(answering("/empty", okJson("{\"replies\":[]}")), "answered 200 without a reply to this message");
         troubles.put(answering("/slow", aResponse().withFixedDelay(60_000)), "has not answered a request for ");
-        troubles.put("http://127.0.0.1:" + freePort() + "/", "refused the connection (");
+        troubles.put("http://127.0.0.1:" + Ports.free() + "/", "refused the connection (");
         return troubles;
     }
 
     private static String answering(String path, ResponseDefinitionBuilder answer) {
         return participant.endpoint(path, answer);
-    }
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     @Test

@@ -1,15 +1,13 @@
 package io.assent.coordinator;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.assent.launcher.Ports;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -19,7 +17,7 @@ final class ThreeNodes implements AutoCloseable {
     private final Path directory;
     private final List<String> common;
     private final Map<Integer, ConfigurableApplicationContext> running = new TreeMap<>();
-    private final List<Integer> ports = freePorts(6);
+    private final List<Integer> ports = Ports.free(6);
 
     /**
      * None runs yet.
@@ -30,23 +28,6 @@ final class ThreeNodes implements AutoCloseable {
     ThreeNodes(Path directory, String... common) {
         this.directory = directory;
         this.common = List.of(common);
-    }
-
-    private static List<Integer> freePorts(int count) {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            for (int i = 0; i < count; i++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            List<Integer> free =
-                    sockets.stream().map(ServerSocket::getLocalPort).toList();
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-            return free;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     void startAll() {
@@ -104,9 +85,13 @@ final class ThreeNodes implements AutoCloseable {
         return List.copyOf(running.values());
     }
 
+    /** Stops all nodes at once. A node that stops alone can wait ten seconds for the leader's connections to close. */
     @Override
     public void close() {
-        running.values().forEach(ConfigurableApplicationContext::close);
+        running.values().stream()
+                .map(node -> CompletableFuture.runAsync(node::close, task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
         running.clear();
     }
 }

@@ -4,6 +4,7 @@ import static io.assent.coordinator.delivery.Station.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Delivery;
+import io.assent.launcher.Ports;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
@@ -253,7 +254,7 @@ class CapacityTest {
     void abortsForNobodyDoNotKeepLanesFromDecisions() {
         use("lanes", "2", "retry-delay", "10s");
         for (int i = 0; i < 2; i++) {
-            String dead = "http://127.0.0.1:" + FailureTest.freePort() + "/" + i;
+            String dead = "http://127.0.0.1:" + Ports.free() + "/" + i;
             int number = i;
             assertThat(station.offer(dead, Mail.abort(number), listener)).isEqualTo(1);
             await().until(() -> listener.failed.contains(Mail.abort(number)));

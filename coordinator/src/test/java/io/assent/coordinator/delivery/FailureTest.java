@@ -14,12 +14,9 @@ import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.coordinator.security.Callers;
 import io.assent.coordinator.security.Credentials;
 import io.assent.coordinator.security.SecurityProperties;
+import io.assent.launcher.Ports;
 import io.assent.protocol.message.MessageForm;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -275,7 +272,7 @@ class FailureTest {
 
     @Test
     void aRefusedConnectionIsNamedAndMessagesWaitForTheEndpoint() {
-        int port = freePort();
+        int port = Ports.free();
         String endpoint = "http://127.0.0.1:" + port + "/assent/v1/branches";
         station.offer(endpoint, Mail.commit(1), listener);
         await().until(() -> listener.errors.size() >= 2);
@@ -295,14 +292,6 @@ class FailureTest {
         await().until(() -> !listener.errors.isEmpty());
         assertThat(listener.errors.get(0))
                 .isEqualTo("Its endpoint http://no-such-host.invalid:8091/ has an unknown host name (1 try).");
-    }
-
-    static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     @Test

@@ -4,6 +4,7 @@ import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static io.assent.coordinator.delivery.Station.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.launcher.Ports;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import java.util.List;
@@ -19,7 +20,7 @@ class FallbackTest {
     private final FakeParticipant fallback = new FakeParticipant();
     private final Recorder listener = new Recorder();
     private final Station station = new Station("retry-max-delay", "500ms");
-    private final int port = FailureTest.freePort();
+    private final int port = Ports.free();
     private final String gone = "http://127.0.0.1:" + port + "/assent/v1/branches";
 
     @AfterEach
@@ -106,7 +107,7 @@ class FallbackTest {
     @Test
     void lanesThatShareAFallbackShareItsPermits() {
         fallback.hold();
-        String otherGone = "http://127.0.0.1:" + FailureTest.freePort() + "/assent/v1/branches";
+        String otherGone = "http://127.0.0.1:" + Ports.free() + "/assent/v1/branches";
         for (int i = 1; i <= 20; i++) {
             int number = i;
             offer(Mail.commit(number));

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes, each on a file system of 64 MB that is filled under it. */
+@SystemTest
 class DiskFullTest {
 
     private static final int MB = 1024 * 1024;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Log.BatchId;
+import io.assent.launcher.Ports;
 import io.assent.protocol.state.GroupStateCodec;
 import io.assent.protocol.state.LogRecord;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -12,8 +13,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +67,7 @@ final class LogCluster implements AutoCloseable {
         this.certificates = certificates;
         this.directory = directory;
         this.peers = IntStream.rangeClosed(1, nodeCount)
-                .mapToObj(n -> new Topology.Peer("n" + n, "127.0.0.1:" + freePort()))
+                .mapToObj(n -> new Topology.Peer("n" + n, "127.0.0.1:" + Ports.free()))
                 .toList();
         List<String> all = peers.stream().map(Topology.Peer::node).toList();
         this.groups = IntStream.range(0, groupCount)
@@ -83,14 +82,6 @@ final class LogCluster implements AutoCloseable {
                 new HashMap<>(Map.of("assent.raft.space.low", "1MB", "assent.raft.space.ballast", "0"));
         settings.forEach((key, value) -> map.put("assent.raft." + key, value));
         return new Binder(new MapConfigurationPropertySource(map)).bindOrCreate("assent.raft", LogProperties.class);
-    }
-
-    static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     LogCluster startAll() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.launcher.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -147,7 +148,7 @@ class StartRefusalTest {
         Topology topology = new Topology(
                 "n1",
                 directory.resolve("fresh"),
-                List.of(new Topology.Peer("n1", "0.0.0.0:" + LogCluster.freePort())),
+                List.of(new Topology.Peer("n1", "0.0.0.0:" + Ports.free())),
                 List.of(new Topology.Group(0, List.of("n1"))));
 
         assertRefused(cluster.create(topology)).withMessageContaining("without certificates");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -44,6 +45,7 @@ class XaDataSourcesTest {
     }
 
     @Test
+    @SystemTest
     void onPostgres() throws SQLException {
         assertThat(told(
                         DatabaseServer.postgres().newDatabase() + "?ApplicationName=the%20bank",
@@ -54,6 +56,7 @@ class XaDataSourcesTest {
     }
 
     @Test
+    @SystemTest
     void onMariaDb() throws SQLException {
         assertThat(told(
                         DatabaseServer.mariaDb().newDatabase()
@@ -65,6 +68,7 @@ class XaDataSourcesTest {
     }
 
     @Test
+    @SystemTest
     void onMariaDbByTheDriverOfMySql() throws SQLException {
         assertThat(told(
                         DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
@@ -76,6 +80,7 @@ class XaDataSourcesTest {
     }
 
     @Test
+    @SystemTest
     void onMariaDbByAUrlOfMySql() throws SQLException {
         assertThat(told(
                         DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")

@@ -2,6 +2,8 @@ package io.assent.participant.branch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Watchdog;
 import io.assent.participant.BranchField;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -46,18 +48,12 @@ final class BankProcess implements AutoCloseable {
     }
 
     static BankProcess start(FakeCoordinator coordinator, Path folder, String... more) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx300m",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                BankProcess.class.getName()));
+        List<String> command = new ArrayList<>(Jvm.command(Jvm.mainClass(BankProcess.class), List.of()));
         for (Map.Entry<String, Object> setting :
                 Bank.settings(Bank.database(folder), coordinator.url(), more).entrySet()) {
             command.add("--" + setting.getKey() + "=" + setting.getValue());
         }
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process process = Watchdog.start(new ProcessBuilder(command).redirectErrorStream(true));
         try {
             return new BankProcess(coordinator, process, "http://127.0.0.1:" + awaitPort(process));
         } catch (IOException | RuntimeException e) {

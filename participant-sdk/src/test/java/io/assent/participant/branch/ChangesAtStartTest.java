@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the change waits for.
  */
 @Timeout(300)
+@SystemTest
 class ChangesAtStartTest {
 
     private static final String[] NO_FLYWAY = {"spring.flyway.enabled=false", "spring.sql.init.mode=never"};

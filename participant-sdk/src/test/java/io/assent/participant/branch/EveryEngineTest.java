@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -68,18 +69,21 @@ class EveryEngineTest {
     }
 
     @Test
+    @SystemTest
     void onPostgres() throws SQLException {
         everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
                 DatabaseServer.postgres().newDatabase());
     }
 
     @Test
+    @SystemTest
     void onMariaDb() throws SQLException {
         everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
                 DatabaseServer.mariaDb().newDatabase());
     }
 
     @Test
+    @SystemTest
     void onMariaDbByTheDriverOfMySql() throws SQLException {
         everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
                 DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:"));

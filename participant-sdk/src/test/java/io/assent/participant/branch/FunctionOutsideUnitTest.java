@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A query whose function changes something looks as if it read: the database refuses it, where it can. */
+@SystemTest
 class FunctionOutsideUnitTest {
 
     @TempDir

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.Message;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A participant is killed with branches in every state at once, and starts again on the same database: what was durable
  * is there, and nothing else.
  */
+@SystemTest
 class KilledBankTest {
 
     private static final Duration SOON = Duration.ofSeconds(90);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.Notice;
 import java.net.http.HttpResponse;
@@ -92,6 +93,7 @@ class RecoveryTest {
     }
 
     @Test
+    @SystemTest
     void onSigtermNewBranchesAreRefusedAndPreparedOnesMayStillBeDecided() throws Exception {
         try (BankProcess bank = BankProcess.start(coordinator, folder, "assent.participant.drain=60s")) {
             Member member = BankProcess.member(bank.insert(transaction, "a"));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.participant.initiator.Gateway;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +21,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Two instances of a service on one PostgreSQL database, behind a load balancer that leads calls to them in turn (P9). */
 @Tag("P9")
+@SystemTest
 class SeveralInstancesTest {
 
     @TempDir

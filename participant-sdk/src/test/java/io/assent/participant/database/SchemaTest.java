@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The tables of a participant whose first two instances start at the same moment. */
+@SystemTest
 class SchemaTest {
 
     private final DataSource database = new DriverManagerDataSource(

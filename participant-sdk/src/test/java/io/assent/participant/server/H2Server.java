@@ -1,10 +1,9 @@
 package io.assent.participant.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.BufferedReader;
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Ports;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,9 +12,9 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.h2.tools.Server;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
@@ -23,18 +22,23 @@ import org.springframework.util.FileSystemUtils;
 /** H2 in a process of its own. Its databases belong to whoever connects first. */
 final class H2Server extends DatabaseServer {
 
-    private static final Pattern READY = Pattern.compile("TCP server running at tcp://[^ ]+:(\\d+) .*");
+    private static final Duration START = Duration.ofMinutes(2);
 
     private static @Nullable H2Server shared;
 
     private final Path folder;
-    private int port;
-    private Process running;
+    private final int port = Ports.free();
+    private final ChildProcess server;
 
     private H2Server() throws IOException {
         folder = Files.createTempDirectory("assent-h2");
-        running = start();
-        Runtime.getRuntime().addShutdownHook(new Thread(this::end));
+        List<String> program = new ArrayList<>(List.of("-Dh2.bindAddress=127.0.0.1"));
+        program.addAll(Jvm.mainClass(Server.class));
+        List<String> arguments =
+                List.of("-tcp", "-tcpPort", Integer.toString(port), "-ifNotExists", "-baseDir", folder.toString());
+        server = new ChildProcess("h2", Jvm.command(program, arguments), folder);
+        start();
+        Runtime.getRuntime().addShutdownHook(new Thread(this::remove));
     }
 
     static synchronized H2Server shared() {
@@ -48,34 +52,9 @@ final class H2Server extends DatabaseServer {
         return shared;
     }
 
-    private Process start() throws IOException {
-        Process process = new ProcessBuilder(List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx200m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dh2.bindAddress=127.0.0.1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Server.class.getName(),
-                        "-tcp",
-                        "-tcpPort",
-                        Integer.toString(port),
-                        "-ifNotExists",
-                        "-baseDir",
-                        folder.toString()))
-                .redirectErrorStream(true)
-                .start();
-        BufferedReader output = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
-        StringBuilder said = new StringBuilder();
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            said.append(line).append('\n');
-            Matcher ready = READY.matcher(line);
-            if (ready.matches()) {
-                port = Integer.parseInt(ready.group(1));
-                return process;
-            }
-        }
-        throw new IllegalStateException("H2 ended before it listened:\n" + said);
+    private void start() {
+        server.start();
+        server.awaitReady(START, () -> Ports.isOpen("127.0.0.1", port));
     }
 
     @Override
@@ -118,25 +97,12 @@ final class H2Server extends DatabaseServer {
 
     @Override
     public void crash() {
-        try {
-            running.destroyForcibly().waitFor();
-            running = start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException(e);
-        }
+        server.kill();
+        start();
     }
 
-    private void end() {
-        try {
-            running.destroyForcibly().waitFor();
-            FileSystemUtils.deleteRecursively(folder);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    private void remove() {
+        server.kill();
+        FileSystemUtils.deleteRecursively(folder.toFile());
     }
 }

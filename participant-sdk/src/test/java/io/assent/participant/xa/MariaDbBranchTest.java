@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.Facts;
@@ -18,6 +19,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @ExtendWith(OutputCaptureExtension.class)
+@SystemTest
 class MariaDbBranchTest extends BranchContract {
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.Facts;
 import java.sql.Connection;
@@ -14,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.junit.jupiter.api.Test;
 
+@SystemTest
 class PostgresBranchTest extends BranchContract {
 
     @Override

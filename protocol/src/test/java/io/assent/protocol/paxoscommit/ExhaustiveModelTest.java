@@ -5,6 +5,7 @@ import static io.assent.protocol.paxoscommit.PaxosScript.registered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.protocol.SystemTest;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** No two outcomes can be told in any reachable state; without a rule they can. */
 @Tag("3.1")
 @Tag("3.3")
+@SystemTest
 class ExhaustiveModelTest {
 
     private static final List<Ballot> TWO_RECOVERIES = List.of(ballot(3), ballot(4));

@@ -2,6 +2,8 @@ package io.assent.protocol.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Sampled;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.coordinator.IntentLog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +41,7 @@ class SimulationTest {
 
     private static final String ONE_SEED = "assent.sim.seed";
     private static final long FIRST = Long.getLong("assent.sim.first", 1);
-    private static final long SEEDS = Long.getLong("assent.sim.seeds", 10_000);
+    private static final long SEEDS = Long.getLong("assent.sim.seeds", 1_000);
     private static final long SECONDS = Long.getLong("assent.sim.seconds", 0);
     private static final int AT_ONCE = 500;
     private static final int MANY = 10_000;
@@ -116,14 +118,27 @@ class SimulationTest {
             "unit cancelled by a message");
 
     @Test
+    @Sampled
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
     void invariantsHoldAndEveryRunComesToItsEnd() {
+        simulate(SEEDS, SECONDS);
+    }
+
+    @Test
+    @SystemTest
+    @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
+    void invariantsHoldInEnoughRunsToCoverEveryRareEvent() {
+        simulate(MANY, 0);
+    }
+
+    /** Runs the given number of seeds or, if {@code seconds} is positive, as many as fit into that time. */
+    private static void simulate(long seeds, long seconds) {
         Survey survey = new Survey();
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         do {
-            long count = SECONDS > 0 ? AT_ONCE : Math.min(AT_ONCE, SEEDS - survey.seeds());
+            long count = seconds > 0 ? AT_ONCE : Math.min(AT_ONCE, seeds - survey.seeds());
             survey.add(Runs.all(FIRST + survey.seeds(), count, Seams::new));
-        } while (SECONDS > 0 ? System.nanoTime() < end : survey.seeds() < SEEDS);
+        } while (seconds > 0 ? System.nanoTime() < end : survey.seeds() < seeds);
         System.out.println("Simulated from seed " + FIRST + ": " + survey);
         assertThat(survey.failures().stream().map(SimulationTest::describe).toList())
                 .isEmpty();
@@ -138,7 +153,7 @@ class SimulationTest {
     @Test
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
     void invariantsHoldWhenRecordsForWhichNobodyWaitsAreWrittenWithOthers() {
-        List<Runs.Outcome> outcomes = Runs.all(FIRST, Math.min(SEEDS, 2_000), () -> new Seams() {
+        List<Runs.Outcome> outcomes = Runs.all(FIRST, 2_000, () -> new Seams() {
             @Override
             boolean letsRecordsWait() {
                 return true;

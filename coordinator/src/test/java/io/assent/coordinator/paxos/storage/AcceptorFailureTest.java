@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.Births;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -119,6 +120,7 @@ class AcceptorFailureTest {
 
     /** A real one, on a file system of 1 MB; what was answered before it was full is there afterwards. */
     @Test
+    @SystemTest
     void survivesAFullDisk() throws Exception {
         Path small = Files.createDirectories(directory.resolve("small"));
         assumeThat(run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", small.toString()))

@@ -5,6 +5,9 @@ import static io.assent.coordinator.paxos.storage.Stores.open;
 import static io.assent.coordinator.paxos.storage.Stores.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Watchdog;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kill -9} of a process in the middle of its writes, again and again over the same files. */
 @Tag("3.1")
+@SystemTest
 class AcceptorKillTest {
 
     private static final int KILLS = Integer.getInteger("assent.acceptor.kills", 5);
@@ -53,15 +57,9 @@ class AcceptorKillTest {
     }
 
     private List<Long> answeredUntilKilled(long first, int enough) throws IOException, InterruptedException {
-        Process victim = new ProcessBuilder(
-                        ProcessHandle.current().info().command().orElseThrow(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        KillVictim.class.getName(),
-                        directory.toString(),
-                        Long.toString(first))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Process victim = Watchdog.start(new ProcessBuilder(Jvm.command(
+                        Jvm.mainClass(KillVictim.class), List.of(directory.toString(), Long.toString(first))))
+                .redirectError(ProcessBuilder.Redirect.INHERIT));
         List<Long> answered = new ArrayList<>();
         try (BufferedReader out =
                 new BufferedReader(new InputStreamReader(victim.getInputStream(), StandardCharsets.UTF_8))) {
@@ -70,9 +68,8 @@ class AcceptorKillTest {
                     answered.add(Long.parseLong(line));
                 }
                 if (answered.size() == enough) {
-                    new ProcessBuilder("kill", "-9", Long.toString(victim.pid()))
-                            .start()
-                            .waitFor();
+                    // Unlike Process.destroyForcibly, this leaves the pipe open for the remaining output.
+                    victim.toHandle().destroyForcibly();
                 }
             }
         }
