@@ -56,6 +56,9 @@
 
         <!-- Overrides of Spring Boot's choice. -->
         <h2.version>2.4.240</h2.version>
+        <!-- Earlier versions load the tests in Maven's own JVM when there are several forks, which fails on JDK 17. -->
+        <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
+        <maven-failsafe-plugin.version>3.6.1</maven-failsafe-plugin.version>
 
         <!-- Libraries that Spring Boot does not manage. -->
         <archunit.version>1.5.0</archunit.version>
@@ -299,6 +302,7 @@
                         <systemPropertyVariables>
                             <!-- For the tests that build external projects and earlier releases. -->
                             <maven.home>${maven.home}</maven.home>
+                            <assent.test.surefire-version>${maven-surefire-plugin.version}</assent.test.surefire-version>
                         </systemPropertyVariables>
                     </configuration>
                 </plugin>

@@ -94,7 +94,14 @@ record ExternalBuild(Path directory, String version) {
                 Files.readString(pom)
                         .replace("@spring-boot.version@", SpringBootVersion.getVersion())
                         .replace("@assent.version@", version));
-        Maven.command("-s", directory.resolve("settings.xml").toString(), "-f", pom.toString(), "package")
+        Maven.command(
+                        // The build is offline, and only this version has been downloaded.
+                        "-Dmaven-surefire-plugin.version=" + System.getProperty("assent.test.surefire-version"),
+                        "-s",
+                        directory.resolve("settings.xml").toString(),
+                        "-f",
+                        pom.toString(),
+                        "package")
                 .output();
         return copy.resolve("target").resolve(name + ".jar");
     }
