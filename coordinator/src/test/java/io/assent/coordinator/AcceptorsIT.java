@@ -11,6 +11,7 @@ import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.network.AcceptorsByGroup;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** The acceptors of three real nodes: they find each other, and one that lost its storage does not come back (Q1). */
 @Tag("Q1")
+@SystemTest
 class AcceptorsIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

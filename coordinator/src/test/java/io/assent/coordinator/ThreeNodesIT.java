@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three real nodes in one process: any of them answers any request, and says what it can when it is alone. */
+@SystemTest
 class ThreeNodesIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

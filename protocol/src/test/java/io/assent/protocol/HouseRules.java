@@ -103,6 +103,31 @@ public final class HouseRules {
                 .because(because);
     }
 
+    /** Main code uses the SDK as an application does, without its implementation packages. */
+    public static ArchRule usesNoInternals(String because) {
+        return noClasses()
+                .that(are(MAIN_CODE))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "io.assent.coordinator..",
+                        "io.assent.participant.autoconfigure..",
+                        "io.assent.participant.branch..",
+                        "io.assent.participant.database..",
+                        "io.assent.participant.jdbc..",
+                        "io.assent.participant.web..",
+                        "io.assent.participant.work..",
+                        "io.assent.participant.xa..",
+                        "io.assent.protocol.state..",
+                        "io.assent.protocol.message..",
+                        "io.assent.protocol.participant..",
+                        "io.assent.protocol.twophase..",
+                        "io.assent.protocol.threephase..",
+                        "io.assent.protocol.paxoscommit..")
+                .allowEmptyShould(true)
+                .because(because);
+    }
+
     private static DescribedPredicate<JavaAccess<?>> calls(String type, String method) {
         return target(owner(DescribedPredicate.describe(type, java -> java.isAssignableTo(type))))
                 .and(target(name(method)));

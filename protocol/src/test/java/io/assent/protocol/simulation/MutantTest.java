@@ -3,6 +3,7 @@ package io.assent.protocol.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.assent.protocol.SystemTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@code -Dassent.sim.mutants.seeds=2000} it counts in how many of the seeds from 1 on each is caught, and by what;
  * {@code -Dassent.sim.mutant=M7.} looks at those alone whose names match.
  */
+@SystemTest
 class MutantTest {
 
     private static final int AT_ONCE = 50;
