@@ -9,6 +9,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,8 +30,13 @@ class FallbackTest {
         fallback.close();
     }
 
-    private void offer(Message message) {
-        station.lanes.offer(gone, List.of(Mail.to(gone, fallback.endpoint(), message)), listener);
+    private void offer(Message... messages) {
+        station.lanes.offer(
+                gone,
+                Stream.of(messages)
+                        .map(message -> Mail.to(gone, fallback.endpoint(), message))
+                        .toList(),
+                listener);
     }
 
     private Message prepare(int number) {
@@ -39,11 +45,8 @@ class FallbackTest {
 
     @Test
     void afterThreeRefusedConnectionsTheSecondPhaseGoesToTheFallback() {
-        offer(prepare(1));
-        offer(Mail.commit(2));
-        offer(Mail.abort(3));
-        offer(Mail.inquire(4));
-        offer(Mail.preCommit(5));
+        // Refusals are counted per endpoint, so every message must be queued before the first attempt.
+        offer(prepare(1), Mail.commit(2), Mail.abort(3), Mail.inquire(4), Mail.preCommit(5));
 
         await().until(() -> listener.replies.size() == 4);
         assertThat(fallback.messages())
