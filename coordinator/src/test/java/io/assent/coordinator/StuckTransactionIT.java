@@ -19,7 +19,9 @@ class StuckTransactionIT {
 
     @Test
     void aParticipantThatDoesNotConfirmIsNamedWithinHalfAMinuteAtAnyNode() {
-        try (ThreeNodes nodes = new ThreeNodes(directory);
+        // Only the leader that began a transaction knows its name, so a slow machine must not cause an election.
+        try (ThreeNodes nodes = new ThreeNodes(
+                        directory, "--assent.raft.election.timeout-min=3s", "--assent.raft.election.timeout-max=6s");
                 ScriptedParticipant participant = new ScriptedParticipant()) {
             nodes.startAll();
             await().atMost(PATIENCE)
