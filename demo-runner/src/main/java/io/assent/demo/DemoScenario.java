@@ -12,7 +12,7 @@ import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.TransactionAbortedException;
-import io.assent.participant.initiator.RestCoordinatorClient;
+import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import java.math.BigDecimal;
 import java.net.URI;

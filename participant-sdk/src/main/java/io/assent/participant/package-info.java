@@ -1,4 +1,4 @@
-/** For users: what services import to begin transactions and to take part in them, and what a resource implements. */
+/** For users: {@code @Branch}, the transaction context, and the exceptions of the SDK. */
 @NullMarked
 package io.assent.participant;
 

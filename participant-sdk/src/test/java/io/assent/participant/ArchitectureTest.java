@@ -18,70 +18,45 @@ class ArchitectureTest {
     private static final String MESSAGE = "io.assent.protocol.message";
     private static final String API = "io.assent.protocol.api";
     private static final String ROLE = "io.assent.protocol.participant";
-    private static final String SPI = "io.assent.participant";
-    private static final String ENGINE = "io.assent.participant.facts";
-    private static final String JDBC = "io.assent.participant.jdbc";
+    private static final String ROOT = "io.assent.participant";
+    private static final String SPI = "io.assent.participant.spi";
+    private static final String INITIATOR = "io.assent.participant.initiator";
+    private static final String DIALECT = "io.assent.participant.facts";
+    private static final String ADVICE = "io.assent.participant.internal.advice";
+    private static final String BRANCH = "io.assent.participant.internal.branch";
+    private static final String JDBC = "io.assent.participant.internal.jdbc";
 
     @ArchTest
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule SPI_STANDS_ALONE =
-            HouseRules.arrow(SPI, "what users import must not drag in how it works", IDS, MESSAGE, API, ROLE);
+    static final ArchRule ROOT_STANDS_ALONE =
+            HouseRules.arrow(ROOT, "the API must not depend on its implementation", IDS, MESSAGE, API, ROLE);
 
     @ArchTest
-    static final ArchRule INITIATOR_KNOWS_NO_BRANCH = HouseRules.arrow(
-            "io.assent.participant.initiator..",
-            "a service may begin transactions and hold no resource",
-            SPI,
-            IDS,
-            API);
+    static final ArchRule SPI_STANDS_ALONE =
+            HouseRules.arrow(SPI, "the SPI must not depend on its implementations", ROOT, IDS, ROLE);
+
+    @ArchTest
+    static final ArchRule INITIATOR_KNOWS_NO_BRANCH =
+            HouseRules.arrow(INITIATOR, "a service may begin transactions and hold no resource", ROOT, IDS, API);
 
     @ArchTest
     static final ArchRule BRANCH_KNOWS_NO_RESOURCE_KIND = HouseRules.arrow(
-            "io.assent.participant.branch..",
-            "a resource kind is added without touching the branch's life",
+            BRANCH,
+            "a resource kind is added without changing the branch life cycle",
+            ROOT,
             SPI,
+            ADVICE,
+            JDBC,
             IDS,
             MESSAGE,
             API,
             ROLE);
 
     @ArchTest
-    static final ArchRule SPRING_WORKS_ON_TOP_OF_THE_BRANCH = HouseRules.arrow(
-            "io.assent.participant.work..",
-            "the commit protocol does not depend on how an application works",
-            SPI,
-            "io.assent.participant.branch",
-            JDBC,
-            IDS,
-            API,
-            ROLE);
-
-    @ArchTest
-    static final ArchRule A_DATABASE_KNOWS_NO_RESOURCE_KIND = HouseRules.arrow(
-            "io.assent.participant.database..",
-            "every resource kind writes its facts the same way",
-            SPI,
-            ENGINE,
-            JDBC,
-            IDS,
-            ROLE);
-
-    @ArchTest
-    static final ArchRule XA_NEEDS_THE_SPI = HouseRules.arrow(
-            "io.assent.participant.xa..",
-            "a resource kind is what anybody could write on the SPI",
-            SPI,
-            ENGINE,
-            "io.assent.participant.database",
-            JDBC,
-            IDS,
-            ROLE);
-
-    @ArchTest
-    static final ArchRule TRACING_NEEDS_THE_SPI = HouseRules.arrow(
-            "io.assent.participant.tracing..", "every resource kind is observed the same way", SPI, IDS, ROLE);
+    static final ArchRule JDBC_KNOWS_NO_HTTP =
+            HouseRules.arrow(JDBC, "a resource does not depend on the transport", ROOT, SPI, DIALECT, IDS, ROLE);
 
     @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()

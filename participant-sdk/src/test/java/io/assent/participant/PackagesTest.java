@@ -84,7 +84,7 @@ class PackagesTest {
                 .isEmpty();
     }
 
-    /** So no signature there shows an internal type, and nothing that a user holds leads to one. */
+    /** No public signature exposes an internal type. */
     @Test
     void whatIsForUsersKnowsNothingInternal() {
         assertThat(classesIn(forUsers)

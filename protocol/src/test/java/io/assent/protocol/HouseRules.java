@@ -112,12 +112,7 @@ public final class HouseRules {
                 .resideInAnyPackage(
                         "io.assent.coordinator..",
                         "io.assent.participant.autoconfigure..",
-                        "io.assent.participant.branch..",
-                        "io.assent.participant.database..",
-                        "io.assent.participant.jdbc..",
-                        "io.assent.participant.web..",
-                        "io.assent.participant.work..",
-                        "io.assent.participant.xa..",
+                        "io.assent.participant.internal..",
                         "io.assent.protocol.state..",
                         "io.assent.protocol.message..",
                         "io.assent.protocol.participant..",

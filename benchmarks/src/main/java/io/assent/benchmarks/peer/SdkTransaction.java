@@ -8,7 +8,7 @@ import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactions;
-import io.assent.participant.initiator.RestCoordinatorClient;
+import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;

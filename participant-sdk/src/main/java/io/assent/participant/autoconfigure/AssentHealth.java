@@ -1,8 +1,8 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.initiator.Contact;
-import io.assent.participant.initiator.RestCoordinatorClient;
+import io.assent.participant.internal.http.Contact;
+import io.assent.participant.internal.http.RestCoordinatorClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

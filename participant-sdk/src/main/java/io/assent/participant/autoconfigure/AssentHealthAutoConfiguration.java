@@ -1,8 +1,8 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.branch.Branches;
-import io.assent.participant.initiator.RestCoordinatorClient;
+import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.http.RestCoordinatorClient;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.work.BranchDataSource;
+import io.assent.participant.internal.branch.BranchDataSource;
 
 /**
  * The database of the participant, made ready: its tables are there as far as the settings say.

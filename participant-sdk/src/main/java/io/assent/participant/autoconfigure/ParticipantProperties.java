@@ -1,6 +1,6 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.database.Schema;
+import io.assent.participant.internal.jdbc.Schema;
 import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.branch.ParticipantMessages;
-import io.assent.participant.web.BearerSecret;
-import io.assent.participant.web.BranchEndpoint;
-import io.assent.participant.web.CoordinatorKeys;
-import io.assent.participant.web.RefusalAdvice;
-import io.assent.participant.work.BranchWork;
+import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.participant.internal.http.BearerSecret;
+import io.assent.participant.internal.http.BranchEndpoint;
+import io.assent.participant.internal.http.CoordinatorKeys;
+import io.assent.participant.internal.http.RefusalAdvice;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;

@@ -2,7 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
-import io.assent.participant.work.BranchWork;
+import io.assent.participant.internal.branch.BranchWork;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
 import org.hibernate.SessionFactory;

@@ -1,12 +1,12 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.Branch;
-import io.assent.participant.work.ApartInterceptor;
-import io.assent.participant.work.BranchInterceptor;
-import io.assent.participant.work.BranchListener;
-import io.assent.participant.work.BranchWork;
-import io.assent.participant.work.DataSourceWatch;
-import io.assent.participant.work.UnitsOfWork;
+import io.assent.participant.internal.branch.ApartInterceptor;
+import io.assent.participant.internal.branch.BranchInterceptor;
+import io.assent.participant.internal.branch.BranchListener;
+import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.DataSourceWatch;
+import io.assent.participant.internal.branch.UnitsOfWork;
 import java.util.Optional;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.support.ComposablePointcut;

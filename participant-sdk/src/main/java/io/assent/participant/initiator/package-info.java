@@ -1,4 +1,4 @@
-/** For users: begins transactions, carries them along with outgoing calls and asks for their commit. */
+/** For users: the annotation and the template that begin distributed transactions. */
 @NullMarked
 package io.assent.participant.initiator;
 

@@ -10,7 +10,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
-import io.assent.participant.initiator.RestCoordinatorClient;
+import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;

@@ -1,0 +1,170 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Hears every Spring transaction of one transaction manager. Inside an initiator's method each becomes a unit of the
+ * service's branch; in a unit, callbacks after commit are kept until the outcome is known; any other writing transaction
+ * inside a distributed transaction is refused, because it would commit whatever the outcome is.
+ */
+public final class BranchListener implements TransactionExecutionListener {
+
+    private final String name;
+    private final PlatformTransactionManager manager;
+    private final UnitsOfWork units;
+
+    /**
+     * Listens to this transaction manager.
+     *
+     * @param name its bean name
+     */
+    public BranchListener(String name, PlatformTransactionManager manager, UnitsOfWork units) {
+        this.name = name;
+        this.manager = manager;
+        this.units = units;
+    }
+
+    @Override
+    public void beforeBegin(TransactionExecution transaction) {
+        if (transaction.isNested() || units.isSetApart()) {
+            return; // A savepoint in what has begun before, or meant to commit by itself.
+        }
+        UnitOfWork unit = units.current().orElse(null);
+        if (unit != null) {
+            beforeBeginWith(unit, transaction);
+            return;
+        }
+        TransactionContext context = TransactionContext.current();
+        if (context == null || transaction.isReadOnly() && !isBranchTouched(context)) {
+            return;
+        }
+        BranchWork open = units.isImplicit(context) ? units.branchWork().orElse(null) : null;
+        if (open != null) {
+            refuseWithoutSynchronization();
+            open.begin(context, manager, transaction.isReadOnly(), Isolation.DEFAULT)
+                    .startAs(transaction, name);
+        } else if (!transaction.isReadOnly() && !BeanCreation.isUnderWay()) {
+            throw new WorkOutsideBranchException(
+                    units.branchWork().isPresent()
+                            ? "A transaction of \"" + name
+                                    + "\" would begin inside a distributed transaction and outside of its"
+                                    + " branch: annotate the method with @Branch, or make it read-only"
+                            : "A transaction of \"" + name
+                                    + "\" would begin inside a distributed transaction, and this service"
+                                    + " has no participant id: set assent.participant.id, or make it read-only");
+        }
+    }
+
+    private boolean isBranchTouched(TransactionContext context) {
+        return units.isImplicit(context)
+                && units.branchWork().map(open -> open.hasWork(context)).orElse(false);
+    }
+
+    private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
+        boolean foreign = unit.manager() != manager && !transaction.isReadOnly();
+        if (foreign) {
+            throw new WorkOutsideBranchException("A transaction of \"" + name + "\" inside a branch would commit by"
+                    + " itself: the branch works with another transaction manager. Call it before or after the branch");
+        }
+        if (!unit.hasStarted() && !unit.isSuspended()) {
+            refuseWithoutSynchronization();
+            unit.startAs(transaction, name);
+        }
+    }
+
+    private void refuseWithoutSynchronization() {
+        if (manager instanceof AbstractPlatformTransactionManager settings
+                && settings.getTransactionSynchronization()
+                        == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
+            throw new IllegalStateException("The transaction manager \"" + name + "\" has transaction synchronization"
+                    + " switched off, without which it cannot work in a branch");
+        }
+    }
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        UnitOfWork unit = unitOf(transaction);
+        if (unit == null) {
+            return;
+        }
+        if (failure == null) {
+            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
+        } else if (!unit.isAdvised()) {
+            open().end(unit);
+        }
+    }
+
+    /** Spring calls this after all callbacks before completion and just before the commit, which will do nothing. */
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+        UnitOfWork unit = unitOf(transaction);
+        if (unit == null || transaction.isNested()) {
+            return;
+        }
+        List<TransactionSynchronization> registered = TransactionSynchronizationManager.getSynchronizations();
+        unit.keep(registered.stream()
+                .filter(synchronization -> !(synchronization instanceof UnitSynchronization))
+                .toList());
+        TransactionSynchronizationManager.clearSynchronization();
+        TransactionSynchronizationManager.initSynchronization();
+        registered.stream()
+                .filter(UnitSynchronization.class::isInstance)
+                .forEach(TransactionSynchronizationManager::registerSynchronization);
+    }
+
+    private @Nullable UnitOfWork unitOf(TransactionExecution transaction) {
+        return units.current().filter(unit -> unit.is(transaction)).orElse(null);
+    }
+
+    private BranchWork open() {
+        return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit needs a participant"));
+    }
+
+    /** Follows the unit's own Spring transaction; always the last to be called. */
+    private final class UnitSynchronization implements TransactionSynchronization {
+
+        private final UnitOfWork unit;
+
+        UnitSynchronization(UnitOfWork unit) {
+            this.unit = unit;
+        }
+
+        @Override
+        public void suspend() {
+            unit.setSuspended(true);
+        }
+
+        @Override
+        public void resume() {
+            unit.setSuspended(false);
+        }
+
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            ForeignResources.refuse(unit);
+            if (!unit.isAdvised()) {
+                open().requireItsConnection(unit);
+            }
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            if (status == STATUS_COMMITTED) {
+                unit.completeWell();
+            }
+            if (!unit.isAdvised()) {
+                open().end(unit);
+            }
+        }
+    }
+}

@@ -1,0 +1,217 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.CoordinatorUnavailableException;
+import io.assent.participant.Deadline;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.LookupAnswer;
+import io.assent.protocol.api.LookupRequest;
+import io.assent.protocol.participant.BranchEvent;
+import io.assent.protocol.participant.BranchEvent.LookupOutcome;
+import io.assent.protocol.participant.Notice;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+
+/**
+ * Finds prepared branches in the resource, at start and now and then, and asks any coordinator what became of those in
+ * doubt, again and again: a prepared branch never decides alone. Also lets branches know when their time is up.
+ */
+public final class BranchRecovery implements SmartLifecycle {
+
+    private static final Duration TICK = Duration.ofMillis(250);
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final int LOOKUP_LIMIT = 1000;
+
+    /** How long a shutdown waits for what is being done: longer than a look-up takes, and what is then carried out. */
+    private static final Duration END_PATIENCE = PATIENCE.plusSeconds(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(BranchRecovery.class);
+
+    private final Branches branches;
+    private final HorizonTracker horizons;
+    private final Incarnations incarnations;
+    private final CoordinatorClient coordinators;
+    private final NoticeCounters notices;
+    private final Duration scanInterval;
+    private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+    private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Listing last;
+    private volatile boolean running;
+
+    /** What the resource listed as prepared, and when. */
+    private record Listing(Instant time, Set<TransactionId> transactions) {}
+
+    /**
+     * Recovery of one participant's branches.
+     *
+     * @param scanInterval the pause between two listings of prepared branches
+     */
+    public BranchRecovery(
+            Branches branches,
+            HorizonTracker horizons,
+            Incarnations incarnations,
+            CoordinatorClient coordinators,
+            NoticeCounters notices,
+            Duration scanInterval) {
+        this.branches = branches;
+        this.horizons = horizons;
+        this.incarnations = incarnations;
+        this.coordinators = coordinators;
+        this.notices = notices;
+        this.scanInterval = scanInterval;
+        scheduler.setPoolSize(4); // Deadlines wait neither for a slow database nor for a slow coordinator.
+        scheduler.setDaemon(true);
+        // Never interrupted: H2 closes the file of the whole database when a thread that reads or writes it is.
+        scheduler.setWaitForTasksToCompleteOnShutdown(true);
+        scheduler.setAwaitTerminationMillis(END_PATIENCE.toMillis());
+        scheduler.setThreadNamePrefix("assent-recovery-");
+        scheduler.setErrorHandler(failure -> LOG.warn("Recovery will try again", failure));
+    }
+
+    /**
+     * Starts while the application does, before it changes its tables: such a change may wait for the locks of branches that
+     * an earlier run left in doubt. Those of which a coordinator knows the outcome are ended when this returns.
+     */
+    public void startEarly() {
+        findPrepared();
+        lookUp();
+        start();
+    }
+
+    @Override
+    public void start() {
+        if (running) {
+            return;
+        }
+        running = true;
+        scheduler.initialize();
+        scheduler.execute(incarnations::ask);
+        every(scanInterval, this::findPrepared);
+        every(TICK, () -> branches.all().forEach(LiveBranch::passTime));
+        every(TICK, this::lookUp);
+    }
+
+    private void every(Duration pause, Runnable task) {
+        // It ends with the scheduler; failures go to the error handler.
+        ScheduledFuture<?> unused = scheduler.scheduleWithFixedDelay(task, pause);
+    }
+
+    /**
+     * Takes up what the resource lists as prepared, if our coordinators began it. After the first time only what was listed
+     * the last time too: another instance may just have prepared the others, and is about to end them.
+     */
+    private void findPrepared() {
+        Listing before = last;
+        Listing now = new Listing(Instant.now(), branches.listPrepared());
+        last = now;
+        List<TransactionId> unknown = new ArrayList<>();
+        for (TransactionId transaction : now.transactions()) {
+            if (before != null && !before.transactions().contains(transaction)) {
+                continue;
+            }
+            if (incarnations.isOurs(transaction)) {
+                branches.foundPrepared(transaction);
+            } else if (!foreign.contains(transaction)) {
+                unknown.add(transaction);
+            }
+        }
+        foreign.retainAll(now.transactions());
+        // Nothing is called foreign while no coordinator answers.
+        if (before != null && !unknown.isEmpty() && incarnations.ask()) {
+            unknown.stream()
+                    .filter(transaction -> !incarnations.isOurs(transaction))
+                    .forEach(transaction -> reportForeign(transaction, before.time()));
+        }
+    }
+
+    private void reportForeign(TransactionId transaction, Instant since) {
+        foreign.add(transaction);
+        notices.noticed(
+                transaction,
+                Notice.FOREIGN_IN_DOUBT,
+                "It is prepared since " + since
+                        + " at the latest and keeps its locks, and no coordinator"
+                        + " named in assent.coordinators says that it was begun there, so that nobody ends it."
+                        + " See that they run and are the right ones; if those that began it are gone for good,"
+                        + " end it by hand as the runbook says");
+    }
+
+    private void lookUp() {
+        List<LiveBranch> due = branches.all().stream()
+                .filter(branch -> branch.inDoubt().map(LookupPace::isDue).orElse(false))
+                .limit(LOOKUP_LIMIT)
+                .toList();
+        if (due.isEmpty()) {
+            return;
+        }
+        List<LookupRequest.Item> items = due.stream()
+                .map(branch -> new LookupRequest.Item(branch.transaction().toString(), branches.participant()))
+                .toList();
+        LookupAnswer answer;
+        try {
+            answer = coordinators.lookup(items, Deadline.in(PATIENCE));
+        } catch (CoordinatorUnavailableException e) {
+            LOG.warn("{} branches are in doubt, and no coordinator answers: {}", due.size(), e.getMessage());
+            due.forEach(branch -> branch.tell(new BranchEvent.NoFactLearned(false)));
+            return;
+        } catch (CoordinatorRefusedException e) {
+            LOG.error(
+                    "{} branches are in doubt, and a coordinator refuses to tell their outcome: {}",
+                    due.size(),
+                    e.getMessage());
+            due.forEach(branch -> branch.tell(new BranchEvent.NoFactLearned(true)));
+            return;
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "{} branches are in doubt, and no coordinator tells their outcome: {}", due.size(), e.getMessage());
+            return;
+        }
+        answer.outcomes().forEach(this::learn);
+        horizons.note(answer.horizons());
+    }
+
+    private void learn(LookupAnswer.Item item) {
+        Optional<LookupOutcome> outcome = Arrays.stream(LookupOutcome.values())
+                .filter(known -> known.name().equals(item.outcome()))
+                .findFirst();
+        if (outcome.isEmpty() || !item.branch().equals(branches.participant())) {
+            return;
+        }
+        LOG.info("Outcome of a branch in doubt: transaction={} outcome={}", item.transaction(), item.outcome());
+        BranchEvent event = outcome.get() == LookupOutcome.PENDING
+                ? new BranchEvent.NoFactLearned(true)
+                : new BranchEvent.OutcomeLearned(outcome.get());
+        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> branch.tell(event));
+    }
+
+    /** No new round begins; what is being done ends by itself, and is waited for some seconds. */
+    @Override
+    public void stop() {
+        running = false;
+        scheduler.shutdown();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    /** It runs as long as branches may be in doubt: longer than {@link BranchDrain} waits for their outcome. */
+    @Override
+    public int getPhase() {
+        return BranchDrain.PHASE - 1;
+    }
+}

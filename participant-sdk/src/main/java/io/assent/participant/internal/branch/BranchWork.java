@@ -1,0 +1,265 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.BranchMember;
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.LiveMember;
+import io.assent.participant.ReceivedCall;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.participant.Work;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/**
+ * Where units of work begin and end: it ties what a thread does in a transaction to the branch, and the branch to what
+ * the answer of the call, or the commit request, says of it (rule L8). Safe for use by several threads.
+ */
+public final class BranchWork {
+
+    private final Branches branches;
+    private final UnitsOfWork units;
+    private final Identity identity;
+    private final Incarnations incarnations;
+    private final BranchDataSource dataSource;
+    private final List<Runnable> afterWork = new CopyOnWriteArrayList<>();
+
+    /**
+     * The work in the branches of one participant.
+     *
+     * @param dataSource the one to which the participant is bound
+     */
+    public BranchWork(
+            Branches branches,
+            UnitsOfWork units,
+            Identity identity,
+            Incarnations incarnations,
+            BranchDataSource dataSource) {
+        this.branches = branches;
+        this.units = units;
+        this.identity = identity;
+        this.incarnations = incarnations;
+        this.dataSource = dataSource;
+    }
+
+    /** Has something done whenever a unit of work has ended, and again when the outcome of its branch is known. */
+    public void afterWork(Runnable action) {
+        afterWork.add(action);
+    }
+
+    /** Whether a branch of this transaction is in hand and takes work. */
+    boolean hasWork(TransactionContext context) {
+        return context.idIfBegun()
+                .flatMap(branches::find)
+                .flatMap(LiveBranch::work)
+                .isPresent();
+    }
+
+    /**
+     * Begins a unit on this thread.
+     *
+     * @param manager the transaction manager whose transaction it will be
+     * @param isolation isolation level of the branch, counts for its first unit
+     * @throws BranchRefusedException when the branch takes no work
+     */
+    UnitOfWork begin(
+            TransactionContext context, PlatformTransactionManager manager, boolean readOnly, Isolation isolation) {
+        if (!units.mayWork(context) || units.current().isPresent()) {
+            throw new IllegalStateException("No unit of the transaction can begin on this thread now");
+        }
+        identity.requireReachable();
+        TransactionId transaction = context.id();
+        Optional<BranchMember> before = ownMember(context);
+        refuseEarly(context, transaction, before);
+        boolean newCall = context.isInitiated() || before.isEmpty();
+        LiveBranch.Terms terms =
+                new LiveBranch.Terms(token(context, before), newCall, !readOnly, isolation, context.deadline());
+        UnitOfWork unit;
+        try {
+            unit = branches.begin(
+                    transaction, terms, (branch, resource) -> new UnitOfWork(context, manager, branch, resource));
+        } catch (BranchRefusedException e) {
+            if (e.type() == ProblemType.NOT_READY) {
+                reportRefused(context, before);
+            }
+            throw e;
+        }
+        units.begun(unit);
+        context.workBegan(identity.participant());
+        report(context, unit, before);
+        return unit;
+    }
+
+    private void refuseEarly(TransactionContext context, TransactionId transaction, Optional<BranchMember> before) {
+        if (units.isAnswered()) {
+            reportRefused(context, before);
+            throw new IllegalTransactionStateException("The answer of this request is already under way and cannot name"
+                    + " the branch any more: do all work before the first byte of the answer is written");
+        }
+        if (before.isPresent() && before.get().member().vote() == Vote.NO) {
+            throw Refusals.over(transaction, "Its branch here was rolled back in this call");
+        }
+        if (context.receivedCall()
+                .filter(call -> call.waiting().contains(identity.participant()))
+                .isPresent()) {
+            throw Refusals.waitsForItself(transaction, identity.participant());
+        }
+        if (branches.find(transaction).isEmpty()) {
+            refuseWhereNotHeld(context, transaction);
+        }
+    }
+
+    private void refuseWhereNotHeld(TransactionContext context, TransactionId transaction) {
+        String holder = context.receivedCall()
+                .flatMap(call -> call.live(identity.participant()))
+                .map(LiveMember::endpoint)
+                .orElse(null);
+        if (holder != null && !holder.equals(identity.endpoint().get())) {
+            throw Refusals.heldAt(transaction, holder);
+        }
+        if (branches.isEnding()) {
+            throw new BranchRefusedException(
+                    ProblemType.NOT_READY,
+                    transaction,
+                    "This instance is shutting down and takes no new branches: repeat the call at another one");
+        }
+    }
+
+    private @Nullable String token(TransactionContext context, Optional<BranchMember> before) {
+        return before.isPresent()
+                ? before.get().member().token()
+                : context.receivedCall()
+                        .flatMap(call -> call.live(identity.participant()))
+                        .map(LiveMember::token)
+                        .orElse(null);
+    }
+
+    private void report(TransactionContext context, UnitOfWork unit, Optional<BranchMember> before) {
+        Work work = unit.branch().work().orElseThrow(() -> new IllegalStateException("A branch with a unit has work"));
+        int seen = context.isInitiated() ? before.map(BranchMember::seen).orElse(0) + 1 : 1;
+        context.reportOwn(identity.member(work, seen, null));
+        boolean prepareNow = context.protocol().allowsShortcuts()
+                && context.receivedCall().map(ReceivedCall::prepareNow).orElse(false);
+        if (prepareNow && before.isEmpty()) {
+            context.beforeAnswer(() -> prepareForAnswer(context));
+        }
+    }
+
+    private void reportRefused(TransactionContext context, Optional<BranchMember> before) {
+        BranchMember refused = before.map(member -> member.withVote(Vote.NO)).orElseGet(identity::refusing);
+        context.reportOwn(refused);
+        context.setRollbackOnly(reason("its participant could not take the work"));
+    }
+
+    /**
+     * Checks that Spring's transaction of this unit works on the connection of the branch.
+     *
+     * @throws WorkOutsideBranchException when its manager is one of another data source
+     */
+    void requireItsConnection(UnitOfWork unit) {
+        boolean its = TransactionSynchronizationManager.getResourceMap().values().stream()
+                .anyMatch(bound -> bound instanceof ConnectionHolder holder && isBehind(unit, holder));
+        if (!its) {
+            throw new WorkOutsideBranchException("The transaction manager \"" + unit.managerName()
+                    + "\" does not work on the data source \"" + dataSource.name() + "\", to which the participant \""
+                    + identity.participant() + "\" is bound: name another one in @Branch(transactionManager = ...) or"
+                    + " @Transactional. Where Hibernate has a database for each tenant, only the one of the participant can"
+                    + " take part");
+        }
+    }
+
+    private static boolean isBehind(UnitOfWork unit, ConnectionHolder holder) {
+        try {
+            return unit.connection().isBehind(holder.getConnection());
+        } catch (IllegalArgumentException e) {
+            return false; // It has given its connection back.
+        }
+    }
+
+    /**
+     * Ends the unit of this thread.
+     *
+     * @return whether the branch lives on with the work of the unit; otherwise the transaction is rollback-only
+     */
+    boolean end(UnitOfWork unit) {
+        TransactionContext context = unit.context();
+        units.ended(unit);
+        context.workEnded(identity.participant());
+        if (!afterWork.isEmpty()) {
+            afterWork.forEach(Runnable::run);
+            unit.keep(List.of(new AfterOutcome()));
+        }
+        boolean alive = unit.end();
+        if (!alive) {
+            ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
+            context.setRollbackOnly(
+                    reason(unit.isCompletedWell() ? "its branch was rolled back meanwhile" : "its work failed"));
+            TransactionSynchronizationUtils.invokeAfterCompletion(
+                    unit.handOver(), TransactionSynchronization.STATUS_ROLLED_BACK);
+        }
+        return alive;
+    }
+
+    /** The last call to this participant asks for its vote before PREPARE. */
+    private void prepareForAnswer(TransactionContext context) {
+        ownMember(context)
+                .filter(member -> member.member().vote() == null)
+                .ifPresent(member -> context.idIfBegun()
+                        .filter(incarnations::isOurs)
+                        .flatMap(transaction -> vote(transaction, member))
+                        .ifPresent(vote -> context.reportOwn(member.withVote(vote))));
+    }
+
+    /** Prepares the branch in which an initiator worked. */
+    Optional<BranchMember> prepareOwn(TransactionContext context) {
+        return context.idIfBegun()
+                .flatMap(transaction -> ownMember(context).map(member -> {
+                    Optional<Vote> vote =
+                            incarnations.learn(transaction) ? vote(transaction, member) : Optional.empty();
+                    return member.withVote(vote.orElse(Vote.NO));
+                }));
+    }
+
+    private Optional<Vote> vote(TransactionId transaction, BranchMember member) {
+        return branches.find(transaction)
+                .flatMap(branch -> branch.vote(member.member().token()));
+    }
+
+    /** Rolls the branch back in which an initiator worked, prepared or not. */
+    void rollBackOwn(TransactionContext context) {
+        if (ownMember(context).isPresent()) {
+            context.idIfBegun().ifPresent(branches::abort);
+        }
+    }
+
+    /** The member that this context has noted for the participant. */
+    private Optional<BranchMember> ownMember(TransactionContext context) {
+        return context.ownMembers().stream()
+                .filter(member -> Objects.equals(member.participant(), identity.participant()))
+                .findFirst();
+    }
+
+    private AbortReason reason(String why) {
+        return new AbortReason(AbortReason.Code.VOTE_NO, identity.participant(), why);
+    }
+
+    private final class AfterOutcome implements TransactionSynchronization {
+        @Override
+        public void afterCompletion(int status) {
+            afterWork.forEach(Runnable::run);
+        }
+    }
+}

@@ -1,0 +1,380 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.participant.spi.ResourceBranch;
+import io.assent.protocol.Member;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.Reply;
+import io.assent.protocol.participant.BranchAction;
+import io.assent.protocol.participant.BranchCondition;
+import io.assent.protocol.participant.BranchEvent;
+import io.assent.protocol.participant.BranchEvent.PrepareResult;
+import io.assent.protocol.participant.BranchStep;
+import io.assent.protocol.participant.ParticipantBranch;
+import io.assent.protocol.participant.PendingOperation;
+import io.assent.protocol.participant.Work;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronization;
+
+/**
+ * One branch that this instance has in hand: it takes one event at a time, lets the participant's role decide, and
+ * carries out what it says on the resource. While a unit of work runs, messages are taken too; the role knows. Dropped as
+ * soon as nothing would be lost with it: what counts is in the resource.
+ */
+final class LiveBranch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LiveBranch.class);
+
+    /** Between readings of the facts that must agree. */
+    private static final Duration READING_PAUSE = Duration.ofMillis(100);
+
+    /** Twice as long as a coordinator waits for all members to pre-commit. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private final TransactionId transaction;
+    private final ResourceBranch resource;
+    private final Collaborators collaborators;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+
+    /** Changed under the lock; who only looks does not wait for what is being done on the resource. */
+    private volatile ParticipantBranch state;
+
+    private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
+    private Isolation isolation = Isolation.DEFAULT;
+    private boolean dropped;
+
+    /** When the branch has been pre-committed for so long that no coordinator can be waiting for others. */
+    private volatile @Nullable Deadline patience;
+
+    /** The unit that was granted, and runs. */
+    private @Nullable Unit unit;
+
+    /** Who waits for a reply that the role owes after the end of the unit. */
+    private @Nullable CompletableFuture<Optional<Reply>> waiting;
+
+    /**
+     * Whom a branch tells what, and how it is reminded.
+     *
+     * @param dropped is told once, when nothing would be lost with the branch any more
+     */
+    record Collaborators(
+            NoticeCounters notices,
+            RecentAborts recentAborts,
+            Peers peers,
+            Callbacks callbacks,
+            LookupPace pace,
+            Consumer<LiveBranch> dropped) {}
+
+    /** A unit of work that runs in the branch. */
+    @FunctionalInterface
+    interface Unit {
+
+        /** Makes it end soon. May be called by any thread. */
+        void cancel();
+    }
+
+    /** How work in a branch is asked for. */
+    record Terms(
+            @Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
+
+    LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
+        this.transaction = state.transaction();
+        this.state = state;
+        this.resource = resource;
+        this.collaborators = collaborators;
+    }
+
+    /** The transaction's id. */
+    public TransactionId transaction() {
+        return transaction;
+    }
+
+    /** The work of the branch, live or prepared; empty when there is none, or it is not known. */
+    public Optional<Work> work() {
+        return Optional.ofNullable(state.work());
+    }
+
+    /** Since when it is prepared without knowing the outcome, and when to ask for it; empty when it is not. */
+    Optional<LookupPace> inDoubt() {
+        return state.isInDoubt() ? Optional.of(collaborators.pace()) : Optional.empty();
+    }
+
+    /** Does something while nobody else does anything with the branch. */
+    private <T extends @Nullable Object> T alone(Supplier<T> work) {
+        lock.lock();
+        try {
+            return work.get();
+        } finally {
+            if (!dropped && unit == null && waiting == null && state.mayBeDropped()) {
+                dropped = true;
+                collaborators.dropped().accept(this);
+            }
+            changed.signalAll();
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Begins a unit of work, when the one that runs has ended.
+     *
+     * @param start makes the unit that the role has granted
+     * @return the unit, or null when this branch has been dropped meanwhile: look for it again
+     * @throws BranchRefusedException when the role refuses it, or no time is left before the unit that runs has ended
+     */
+    <U extends Unit> @Nullable U begin(Terms terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
+        return this.<@Nullable U>alone(() -> {
+            awaitUnitEnd(terms.deadline());
+            if (dropped) {
+                return null;
+            }
+            deadline = terms.deadline();
+            isolation = terms.isolation();
+            if (deadline.isOver()) {
+                perform(new BranchEvent.DeadlinePassed());
+            }
+            BranchAction answer =
+                    perform(new BranchEvent.WorkRequested(terms.token(), terms.newCall(), terms.writing()));
+            if (answer instanceof BranchAction.RefuseWork refused) {
+                throw Refusals.of(refused.reason(), transaction);
+            }
+            U begun = start.apply(this, resource);
+            unit = begun;
+            return begun;
+        });
+    }
+
+    private void awaitUnitEnd(Deadline until) {
+        try {
+            while (!dropped && isRunning()) {
+                long left = until.left().toNanos();
+                if (left <= 0 || changed.awaitNanos(left) <= 0 && isRunning()) {
+                    throw new BranchRefusedException(
+                            ProblemType.TRANSACTION_OVER,
+                            transaction,
+                            "Another call works in this branch, and the transaction's time is up. Begin a new one");
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new BranchRefusedException(
+                    ProblemType.NOT_READY, transaction, "Interrupted while another call worked in this branch");
+        }
+    }
+
+    private boolean isRunning() {
+        return work().map(Work::running).orElse(false);
+    }
+
+    /**
+     * Ends the unit of work. A message that waited for it is obeyed now.
+     *
+     * @param trouble for people, why the branch does not have all work of the unit; null when it has
+     * @param callbacks of the unit, which run when the outcome is known
+     * @return whether nothing stands against the branch: it may be prepared by now
+     */
+    public boolean end(@Nullable String trouble, List<TransactionSynchronization> callbacks) {
+        return alone(() -> {
+            unit = null;
+            collaborators.callbacks().keep(callbacks);
+            BranchAction answer = perform(new BranchEvent.UnitEnded(trouble == null, trouble));
+            if (waiting != null) {
+                waiting.complete(replyIn(answer));
+                waiting = null;
+            }
+            return state.why() == null;
+        });
+    }
+
+    /**
+     * Takes a message.
+     *
+     * @return completed when the role has answered it, with nothing when it is left without a reply; null when this
+     *     branch has been dropped meanwhile
+     */
+    @Nullable
+    CompletableFuture<Optional<Reply>> receive(Message message) {
+        return this.<@Nullable CompletableFuture<Optional<Reply>>>alone(() -> {
+            if (dropped) {
+                return null;
+            }
+            PendingOperation before = state.operation();
+            BranchAction answer = perform(new BranchEvent.MessageReceived(message));
+            PendingOperation now = state.operation();
+            if (now == null || !now.awaitsUnit() || now.equals(before)) {
+                return CompletableFuture.completedFuture(replyIn(answer));
+            }
+            if (waiting != null) {
+                waiting.complete(Optional.empty());
+            }
+            waiting = new CompletableFuture<>();
+            return waiting;
+        });
+    }
+
+    private static Optional<Reply> replyIn(@Nullable BranchAction answer) {
+        return answer instanceof BranchAction.Reply given ? Optional.of(given.reply()) : Optional.empty();
+    }
+
+    /**
+     * Prepares the branch for the answer of a call, or for the initiator.
+     *
+     * @param token the branch that is meant
+     * @return the vote; empty when this is not that branch, or a unit runs in it
+     */
+    public Optional<Vote> vote(@Nullable String token) {
+        return alone(() -> {
+            Work work = state.work();
+            if (work == null || work.running() || !Objects.equals(token, work.token())) {
+                return Optional.empty();
+            }
+            BranchAction answer = perform(new BranchEvent.VoteRequested());
+            return Optional.of(answer instanceof BranchAction.ReportVote reported ? reported.vote() : Vote.NO);
+        });
+    }
+
+    /** Takes an event that nobody waits for. */
+    void tell(BranchEvent event) {
+        this.<@Nullable BranchAction>alone(() -> dropped ? null : perform(event));
+    }
+
+    /** The resource lists it as prepared: if that is news, the outcome is asked for at once. */
+    void foundPrepared() {
+        boolean known = state.isInDoubt();
+        tell(new BranchEvent.FoundPrepared(null, null));
+        if (!known) {
+            inDoubt().ifPresent(LookupPace::hurry);
+        }
+    }
+
+    /** Sees whether its time is up, or it need no longer wait for the word of a coordinator. */
+    void passTime() {
+        ParticipantBranch now = state;
+        boolean open = now.work() != null && (transaction.protocol().preCommits() || !now.isInDoubt());
+        if (open && !now.overdue() && deadline.isOver()) {
+            tell(new BranchEvent.DeadlinePassed());
+        }
+        Deadline until = patience;
+        if (until != null
+                && until.isOver()
+                && now.condition() instanceof BranchCondition.PreCommitted known
+                && !known.patienceEnded()) {
+            tell(new BranchEvent.PatienceEnded());
+        }
+    }
+
+    /**
+     * Takes one event to its end: the report of an action is the next event.
+     *
+     * @return what the role says to who brought the event, at most one thing
+     */
+    private @Nullable BranchAction perform(BranchEvent first) {
+        boolean doubted = state.isInDoubt();
+        BranchAction answer = null;
+        for (BranchEvent event = first; event != null; ) {
+            BranchStep step = state.on(event);
+            state = step.next();
+            LOG.debug("transaction={} event={} step={}", transaction, event, step);
+            event = null;
+            for (BranchAction action : step.actions()) {
+                switch (action) {
+                    case BranchAction.Reporting reporting -> event = report(reporting);
+                    case BranchAction.RefuseWork refusal -> answer = refusal;
+                    case BranchAction.ReportVote vote -> answer = vote;
+                    case BranchAction.Reply reply -> answer = reply;
+                    case BranchAction.GrantWork grant -> {}
+                    case BranchAction.CancelUnit cancel -> cancelUnit();
+                    case BranchAction.AskPeers question -> ask(question);
+                    case BranchAction.Note note -> collaborators.notices().noticed(transaction, note.notice());
+                }
+            }
+        }
+        noteDoubt(doubted);
+        collaborators.recentAborts().explain(state, answer);
+        collaborators.callbacks().runWhenOver(state);
+        return answer;
+    }
+
+    private void noteDoubt(boolean doubted) {
+        if (state.isInDoubt() && !doubted) {
+            collaborators.pace().start();
+        }
+        if (patience == null && state.condition() instanceof BranchCondition.PreCommitted) {
+            patience = Deadline.in(PATIENCE);
+        }
+    }
+
+    private void cancelUnit() {
+        if (unit != null) {
+            unit.cancel();
+        }
+    }
+
+    /** Asks peers what they know of the transaction; what they say comes later. */
+    private void ask(BranchAction.AskPeers question) {
+        for (Member peer : question.peers()) {
+            collaborators
+                    .peers()
+                    .ask(
+                            peer,
+                            new Message.Inquire(
+                                    transaction, peer.participant(), question.term(), false, state.participant()),
+                            told -> tell(new BranchEvent.PeerAnswered(question.term(), told)));
+        }
+    }
+
+    private BranchEvent report(BranchAction.Reporting action) {
+        return switch (action) {
+            case BranchAction.BeginWork work ->
+                resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
+                        .<BranchEvent>map(BranchEvent.WorkNotBegun::new)
+                        .orElseGet(() ->
+                                new BranchEvent.WorkBegan(UUID.randomUUID().toString(), 0));
+            case BranchAction.EndAndPrepare p -> prepare();
+            case BranchAction.CommitPrepared c -> new BranchEvent.CommitEnded(resource.commitPrepared());
+            case BranchAction.CommitOnePhase c -> new BranchEvent.CommitEnded(resource.commitOnePhase());
+            case BranchAction.RollBackLive r -> {
+                resource.rollBackLive();
+                yield new BranchEvent.RollbackEnded();
+            }
+            case BranchAction.RollBack r -> {
+                resource.rollBack();
+                yield new BranchEvent.RollbackEnded();
+            }
+            case BranchAction.WriteTombstone t -> new BranchEvent.TombstoneEnded(resource.writeTombstone());
+            case BranchAction.WriteKnown known -> new BranchEvent.KnownWritten(resource.writeKnown(known.members()));
+            case BranchAction.ReadFacts read -> {
+                if (read.again()) {
+                    LockSupport.parkNanos(READING_PAUSE.toNanos());
+                }
+                yield resource.readFacts();
+            }
+        };
+    }
+
+    private BranchEvent prepare() {
+        PrepareResult result = resource.prepare();
+        boolean spoken = result == PrepareResult.FAILED || result == PrepareResult.UNKNOWN;
+        return new BranchEvent.PrepareEnded(
+                result, spoken ? resource.objection().orElse(null) : null);
+    }
+}

@@ -1,0 +1,134 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.spi.ResourceBranch;
+import io.assent.protocol.Member;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.participant.BranchEvent.FactsRead;
+import io.assent.protocol.participant.BranchEvent.Obstacle;
+import io.assent.protocol.participant.BranchEvent.PrepareResult;
+import io.assent.protocol.participant.BranchEvent.TombstoneResult;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import java.sql.Connection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A branch that remembers which call first worked in it. The messages that end it come from a coordinator, which knows no
+ * traces: what they make the branch do is observed as part of that call. After a restart the call is not known, and
+ * nothing is observed.
+ */
+final class ObservedBranch implements ResourceBranch {
+
+    private final ResourceBranch branch;
+    private final String participant;
+    private final TransactionId transaction;
+    private final ObservationRegistry observations;
+    private @Nullable Observation call;
+
+    ObservedBranch(
+            ResourceBranch branch, String participant, TransactionId transaction, ObservationRegistry observations) {
+        this.branch = branch;
+        this.participant = participant;
+        this.transaction = transaction;
+        this.observations = observations;
+    }
+
+    @Override
+    public Optional<Obstacle> begin(Opening opening) {
+        if (call == null) {
+            call = observations.getCurrentObservation();
+        }
+        return branch.begin(opening);
+    }
+
+    @Override
+    public Connection connection() {
+        return branch.connection();
+    }
+
+    @Override
+    public boolean isIntact() {
+        return branch.isIntact();
+    }
+
+    @Override
+    public PrepareResult prepare() {
+        return observed("prepare", branch::prepare, result -> result.name().toLowerCase(Locale.ROOT));
+    }
+
+    @Override
+    public Optional<String> objection() {
+        return branch.objection();
+    }
+
+    @Override
+    public boolean commitPrepared() {
+        return observed("commit", branch::commitPrepared, ObservedBranch::whetherDone);
+    }
+
+    @Override
+    public boolean commitOnePhase() {
+        return observed("commit", branch::commitOnePhase, ObservedBranch::whetherDone);
+    }
+
+    private static String whetherDone(boolean done) {
+        return done ? "done" : "unknown";
+    }
+
+    @Override
+    public void rollBackLive() {
+        rollBack(branch::rollBackLive);
+    }
+
+    @Override
+    public void rollBack() {
+        rollBack(branch::rollBack);
+    }
+
+    private void rollBack(Runnable way) {
+        observed(
+                "rollback",
+                () -> {
+                    way.run();
+                    return true;
+                },
+                ObservedBranch::whetherDone);
+    }
+
+    private <T> T observed(String step, Supplier<T> work, Function<T, String> result) {
+        if (call == null) {
+            return work.get();
+        }
+        Observation observation = Observation.createNotStarted("assent.branch", observations)
+                .parentObservation(call)
+                .contextualName(step + " " + participant)
+                .lowCardinalityKeyValue("participant", participant)
+                .lowCardinalityKeyValue("step", step)
+                .highCardinalityKeyValue("assent.transaction.id", transaction.toString());
+        return observation.observe(() -> {
+            T done = work.get();
+            observation.lowCardinalityKeyValue("result", result.apply(done));
+            return done;
+        });
+    }
+
+    @Override
+    public TombstoneResult writeTombstone() {
+        return branch.writeTombstone();
+    }
+
+    @Override
+    public boolean writeKnown(List<Member> members) {
+        return branch.writeKnown(members);
+    }
+
+    @Override
+    public FactsRead readFacts() {
+        return branch.readFacts();
+    }
+}

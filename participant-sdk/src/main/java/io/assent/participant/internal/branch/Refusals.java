@@ -1,0 +1,70 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.BranchRefusedException;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.participant.Refusal;
+import java.net.URI;
+
+/** What a refusal of the role means to the caller of a business method. */
+final class Refusals {
+
+    private Refusals() {}
+
+    static BranchRefusedException of(Refusal refusal, TransactionId transaction) {
+        return switch (refusal) {
+            case BRANCH_PREPARED ->
+                new BranchRefusedException(
+                        ProblemType.BRANCH_PREPARED,
+                        transaction,
+                        "This branch has voted and takes no more work. Call before it is prepared, or begin a new"
+                                + " transaction");
+            case TRANSACTION_OVER -> over(transaction, "Its branch here is over, or its time is up");
+            case BRANCH_ELSEWHERE ->
+                new BranchRefusedException(
+                        ProblemType.BRANCH_ELSEWHERE,
+                        transaction,
+                        "Another connection holds this branch. Call the instance that answered the first call");
+            case BRANCH_LOST ->
+                new BranchRefusedException(
+                        ProblemType.BRANCH_LOST,
+                        transaction,
+                        "The work of the earlier calls is gone: abort the transaction and begin a new one");
+            case UNAVAILABLE ->
+                new BranchRefusedException(
+                        ProblemType.NOT_READY,
+                        transaction,
+                        "The database of this participant can take no branch now: abort the transaction and begin a new"
+                                + " one later");
+        };
+    }
+
+    /** Another instance of the service holds the branch: the SDK at the caller repeats the call there. */
+    static BranchRefusedException heldAt(TransactionId transaction, String endpoint) {
+        URI holder = URI.create(endpoint);
+        return new BranchRefusedException(
+                ProblemType.BRANCH_ELSEWHERE,
+                transaction,
+                "The instance at " + endpoint
+                        + " holds this branch: repeat the call there, or have the load balancer lead"
+                        + " all calls of one Assent-Transaction to one instance",
+                URI.create(holder.getScheme() + "://" + holder.getRawAuthority()));
+    }
+
+    /** Calls of one branch work one after the other, so that this one would wait until the transaction's time is up. */
+    static BranchRefusedException waitsForItself(TransactionId transaction, String participant) {
+        return new BranchRefusedException(
+                ProblemType.BRANCH_WAITING,
+                transaction,
+                "The branch of " + participant + " would wait for itself: a local transaction of " + participant
+                        + " is still open in it, and made this call, or one that led here. Let that local transaction"
+                        + " end before the call: put @Transactional or @Branch on a method that does only the work with"
+                        + " the database, not on the one that calls other services");
+    }
+
+    /** The transaction takes no more work. */
+    static BranchRefusedException over(TransactionId transaction, String why) {
+        return new BranchRefusedException(
+                ProblemType.TRANSACTION_OVER, transaction, why + ". Abort the transaction and begin a new one");
+    }
+}

@@ -1,0 +1,70 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.internal.http.AcceptorClient.Addressees;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which URLs of acceptors may be called; they come with a PREPARE. Names are compared as they are written and never
+ * resolved.
+ */
+final class AcceptorAccess {
+
+    private static final String VOTES = "/v1/acceptor/votes";
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[::1]");
+
+    private final Addressees addressees;
+    private final Supplier<List<URI>> coordinators;
+
+    /**
+     * Access to these.
+     *
+     * @param coordinators base URLs of the coordinators that are known
+     */
+    AcceptorAccess(Addressees addressees, Supplier<List<URI>> coordinators) {
+        this.addressees = addressees;
+        this.coordinators = coordinators;
+    }
+
+    /** Where the acceptor at this base URL takes votes, or nothing when it must not be called. */
+    Optional<URI> votes(String base) {
+        URI uri;
+        try {
+            uri = new URI(base.replaceAll("/+$", "") + VOTES);
+        } catch (URISyntaxException e) {
+            return Optional.empty();
+        }
+        boolean http = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
+        boolean plain = uri.getHost() != null
+                && uri.getPort() <= 65_535
+                && uri.getRawUserInfo() == null
+                && uri.getRawQuery() == null
+                && uri.getRawFragment() == null;
+        return http && plain && (isAddressee(uri) || isCoordinator(uri)) ? Optional.of(uri) : Optional.empty();
+    }
+
+    private boolean isAddressee(URI uri) {
+        return switch (addressees) {
+            case ALL -> true;
+            case COORDINATORS_AND_THIS_MACHINE ->
+                LOOPBACK.matcher(lower(uri.getHost())).matches();
+            case COORDINATORS -> false;
+        };
+    }
+
+    private boolean isCoordinator(URI uri) {
+        return coordinators.get().stream()
+                .anyMatch(known -> lower(known.getScheme()).equals(lower(uri.getScheme()))
+                        && lower(known.getRawAuthority()).equals(lower(uri.getRawAuthority())));
+    }
+
+    private static String lower(@Nullable String text) {
+        return String.valueOf(text).toLowerCase(Locale.ROOT);
+    }
+}

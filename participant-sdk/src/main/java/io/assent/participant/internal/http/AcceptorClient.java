@@ -1,0 +1,281 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.Deadline;
+import io.assent.participant.internal.branch.DirectVotes;
+import io.assent.protocol.AcceptorList;
+import io.assent.protocol.Member;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.ParticipantAddress;
+import io.assent.protocol.message.VotesAnswerForm;
+import io.assent.protocol.message.VotesForm;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Sends votes to the first F+1 acceptors that a PREPARE names, and to the others as soon as one of those does not accept.
+ * Votes that wait for the same acceptor share a request. Nothing is sent a second time: the leader relays what acceptors
+ * do not report. Safe for use by several threads.
+ */
+public final class AcceptorClient implements DirectVotes, AutoCloseable {
+
+    /** How many votes may be on their way at once; what comes on top is left to the leader. */
+    static final int MOST_VOTES = 512;
+
+    static final int MOST_IN_REQUEST = 256;
+
+    private static final int MOST_BYTES_IN_REQUEST = 400 * 1024;
+
+    /** As many as a coordinator sends to one participant. */
+    private static final int REQUESTS_AT_ONCE = 4;
+
+    private static final Duration PATIENCE = Duration.ofMillis(500);
+    private static final Duration PAUSE_OF_WORDS = Duration.ofSeconds(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(AcceptorClient.class);
+
+    private final AcceptorAccess access;
+    private final WirePost post;
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("assent-vote-", 0).factory());
+
+    private volatile Deadline nextWord = Deadline.in(Duration.ZERO);
+
+    // The monitor guards these, and what votes and queues change; nothing blocks under it.
+    private final Map<AcceptorList.Entry, VoteQueue> queues = new HashMap<>();
+    private int onTheirWay;
+    private boolean closed;
+
+    /**
+     * A client with its own connections.
+     *
+     * @param secret shown to the acceptors; null where they want none
+     * @param addressees who of those that a PREPARE names gets votes, and with them the secret
+     * @param coordinators base URLs of the coordinators that are known
+     */
+    public AcceptorClient(@Nullable String secret, Addressees addressees, Supplier<List<URI>> coordinators) {
+        this(secret, addressees, coordinators, PATIENCE);
+    }
+
+    AcceptorClient(
+            @Nullable String secret, Addressees addressees, Supplier<List<URI>> coordinators, Duration patience) {
+        this.access = new AcceptorAccess(addressees, coordinators);
+        this.post = new WirePost(secret, patience, patience);
+    }
+
+    /** Whose URL in a PREPARE is called. */
+    public enum Addressees {
+        /** Everybody's: a secret proves that the PREPARE is of a coordinator. */
+        ALL,
+        /** Coordinators that are known, and whoever listens on this machine. */
+        COORDINATORS_AND_THIS_MACHINE,
+        /** Coordinators that are known. */
+        COORDINATORS
+    }
+
+    /** A vote on its way. */
+    private static final class CastVote {
+
+        private final VotesForm.Item form;
+        private final int size;
+
+        /** Who gets it only when it is needed. */
+        private List<Target> others;
+
+        /** By how many acceptors an answer is still expected. */
+        private int awaited;
+
+        CastVote(VotesForm.Item form, List<Target> others) {
+            this.form = form;
+            this.others = others;
+            this.size = Objects.requireNonNullElse(form.participants(), List.<ParticipantAddress>of()).stream()
+                    .mapToInt(CastVote::size)
+                    .sum();
+        }
+
+        private static int size(ParticipantAddress address) {
+            return String.valueOf(address.participant()).length()
+                    + String.valueOf(address.endpoint()).length()
+                    + "{'participant':'','endpoint':''},".length();
+        }
+
+        Name name() {
+            return new Name(form.transaction(), form.branch());
+        }
+    }
+
+    /** What an answer calls a vote. */
+    private record Name(
+            @Nullable String transaction, @Nullable String branch) {}
+
+    /** An acceptor, and where it takes votes. */
+    private record Target(AcceptorList.Entry acceptor, URI votes) {}
+
+    /** Votes for one acceptor; it exists as long as there are any. */
+    private static final class VoteQueue {
+        private final Deque<CastVote> waiting = new ArrayDeque<>();
+        private int requests;
+    }
+
+    @Override
+    public boolean cast(Message.Prepare prepare) {
+        List<Target> targets = targets(prepare.acceptors());
+        int needed = prepare.acceptors().size() / 2 + 1;
+        if (targets.size() < needed || !canBeRegistered(prepare)) {
+            return false;
+        }
+        CastVote vote = new CastVote(form(prepare), targets.subList(needed, targets.size()));
+        synchronized (this) {
+            if (closed || onTheirWay >= MOST_VOTES) {
+                return false;
+            }
+            onTheirWay++;
+            targets.subList(0, needed).forEach(target -> enqueue(vote, target));
+            return true;
+        }
+    }
+
+    private static boolean canBeRegistered(Message.Prepare prepare) {
+        return prepare.members().stream().map(Member::participant).anyMatch(prepare.branch()::equals)
+                && prepare.members().stream().map(Member::endpoint).noneMatch(String::isEmpty);
+    }
+
+    private List<Target> targets(List<AcceptorList.Entry> acceptors) {
+        List<Target> targets = new ArrayList<>();
+        for (AcceptorList.Entry acceptor : acceptors.stream().distinct().toList()) {
+            access.votes(acceptor.url()).ifPresent(votes -> targets.add(new Target(acceptor, votes)));
+        }
+        return targets;
+    }
+
+    /** J goes to the acceptors as the leader named it: it is the leader's proposal for the registrar. */
+    private static VotesForm.Item form(Message.Prepare prepare) {
+        return new VotesForm.Item(
+                prepare.transaction().toString(),
+                prepare.branch(),
+                prepare.members().stream()
+                        .map(member -> new ParticipantAddress(member.participant(), member.endpoint()))
+                        .toList());
+    }
+
+    private void enqueue(CastVote vote, Target target) {
+        if (closed) {
+            return;
+        }
+        vote.awaited++;
+        VoteQueue queue = queues.computeIfAbsent(target.acceptor(), unused -> new VoteQueue());
+        queue.waiting.add(vote);
+        if (queue.requests < REQUESTS_AT_ONCE) {
+            queue.requests++;
+            threads.execute(() -> serve(target, queue));
+        }
+    }
+
+    private void serve(Target target, VoteQueue queue) {
+        for (List<CastVote> batch = next(target, queue); !batch.isEmpty(); batch = next(target, queue)) {
+            answered(
+                    queue,
+                    batch,
+                    send(target, batch.stream().map(vote -> vote.form).toList()));
+        }
+    }
+
+    /** What the acceptor says, or nothing when it gives no answer that can be used. */
+    private Optional<VotesAnswerForm> send(Target target, List<VotesForm.Item> votes) {
+        AcceptorList.Entry acceptor = target.acceptor();
+        VotesForm form = new VotesForm(acceptor.id().replica(), acceptor.id().incarnationText(), votes);
+        try {
+            return Optional.of(post.send(target.votes(), form, VotesAnswerForm.class));
+        } catch (IOException | JacksonException e) {
+            boolean speak = nextWord.isOver(); // One that is gone is worth a line now and then, not one for each vote.
+            if (speak) {
+                nextWord = Deadline.in(PAUSE_OF_WORDS);
+            }
+            LOG.atLevel(speak ? Level.INFO : Level.DEBUG)
+                    .log(
+                            "An acceptor took no votes, others get them: acceptor={} url={}: {}",
+                            acceptor.id(),
+                            acceptor.url(),
+                            e.getMessage());
+            return Optional.empty();
+        } catch (RuntimeException e) {
+            LOG.error("Votes could not be sent: acceptor={}", acceptor.id(), e);
+            return Optional.empty();
+        }
+    }
+
+    /** The votes of the next request; none when nothing waits, and then this thread's place is free. */
+    private synchronized List<CastVote> next(Target target, VoteQueue queue) {
+        List<CastVote> batch = new ArrayList<>();
+        int bytes = 0;
+        for (CastVote vote = queue.waiting.peek();
+                vote != null
+                        && batch.size() < MOST_IN_REQUEST
+                        && (batch.isEmpty() || bytes + vote.size <= MOST_BYTES_IN_REQUEST);
+                vote = queue.waiting.peek()) {
+            bytes += vote.size;
+            batch.add(queue.waiting.remove());
+        }
+        if (batch.isEmpty() && --queue.requests == 0) {
+            queues.remove(target.acceptor(), queue);
+        }
+        return batch;
+    }
+
+    /** An acceptor that gives no answer has none for those either that wait for it: they need not wait so long. */
+    private void answered(VoteQueue queue, List<CastVote> batch, Optional<VotesAnswerForm> answer) {
+        Set<Name> accepted = answer.map(AcceptorClient::accepted).orElse(Set.of());
+        synchronized (this) {
+            List<CastVote> over = new ArrayList<>(batch);
+            if (answer.isEmpty()) {
+                over.addAll(queue.waiting);
+                queue.waiting.clear();
+            }
+            for (CastVote vote : over) {
+                if (!accepted.contains(vote.name())) {
+                    List<Target> others = vote.others;
+                    vote.others = List.of();
+                    others.forEach(other -> enqueue(vote, other));
+                }
+                if (--vote.awaited == 0) {
+                    onTheirWay--;
+                }
+            }
+        }
+    }
+
+    private static Set<Name> accepted(VotesAnswerForm answer) {
+        return Objects.requireNonNullElse(answer.replies(), List.<VotesAnswerForm.Item>of()).stream()
+                .filter(item -> Boolean.TRUE.equals(item.accepted()))
+                .map(item -> new Name(item.transaction(), item.branch()))
+                .collect(Collectors.toSet());
+    }
+
+    /** Takes no more votes; those that wait are still sent, once. */
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        threads.close();
+        post.close();
+    }
+}

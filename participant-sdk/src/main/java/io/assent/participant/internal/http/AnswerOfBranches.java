@@ -1,0 +1,207 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.AnswerPath;
+import io.assent.participant.BranchMember;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.ReceivedCall;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.Headers;
+import jakarta.servlet.ServletOutputStream;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpServletResponseWrapper;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answer to a request of a transaction: sets {@code Assent-Branch} at the last moment before its first byte can
+ * leave, when all work of the request is done, and sees that no commit can miss the branches if the field gets lost on
+ * its way. If work comes later all the same, the transaction is aborted. An answer that nobody can stand for is replaced
+ * by an error. Safe for use by several threads, because the body may be written by another one than that which serves
+ * the request.
+ */
+final class AnswerOfBranches extends HttpServletResponseWrapper {
+
+    /** The status of an answer that is still to come. */
+    static final int UNKNOWN = 0;
+
+    private final HttpServletRequest request;
+    private final TransactionContext context;
+    private final LocalBranches local;
+    private final Enlistment enlistment;
+    private final boolean always;
+    private final ReentrantLock lock = new ReentrantLock();
+    private @Nullable String told;
+    private boolean replaced;
+
+    AnswerOfBranches(
+            HttpServletRequest request,
+            HttpServletResponse response,
+            TransactionContext context,
+            LocalBranches local,
+            Enlistment enlistment) {
+        super(response);
+        this.request = request;
+        this.context = context;
+        this.local = local;
+        this.enlistment = enlistment;
+        this.always = context.receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD) != AnswerPath.UNTOLD;
+    }
+
+    @Override
+    public ServletOutputStream getOutputStream() throws IOException {
+        return tell(getStatus()) ? super.getOutputStream() : new NoOutput();
+    }
+
+    @Override
+    public PrintWriter getWriter() throws IOException {
+        return tell(getStatus()) ? super.getWriter() : new PrintWriter(Writer.nullWriter());
+    }
+
+    @Override
+    public void flushBuffer() throws IOException {
+        if (tell(getStatus())) {
+            super.flushBuffer();
+        }
+    }
+
+    @Override
+    public void sendError(int status, @Nullable String message) throws IOException {
+        if (tell(status)) {
+            super.sendError(status, message);
+        }
+    }
+
+    @Override
+    public void sendError(int status) throws IOException {
+        if (tell(status)) {
+            super.sendError(status);
+        }
+    }
+
+    // The wrapper passes each form on as it is, so that one does not lead to the other.
+
+    @Override
+    public void sendRedirect(String location) throws IOException {
+        sendRedirect(location, SC_FOUND, true);
+    }
+
+    @Override
+    public void sendRedirect(String location, int status) throws IOException {
+        sendRedirect(location, status, true);
+    }
+
+    @Override
+    public void sendRedirect(String location, boolean clearBuffer) throws IOException {
+        sendRedirect(location, SC_FOUND, clearBuffer);
+    }
+
+    @Override
+    public void sendRedirect(String location, int status, boolean clearBuffer) throws IOException {
+        if (tell(status)) {
+            super.sendRedirect(location, status, clearBuffer);
+        }
+    }
+
+    @Override
+    public void reset() {
+        lock.lock();
+        try {
+            super.reset();
+            told = null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * The request is done: sets the field if that was not possible before, or sees that it is still true.
+     *
+     * @param status of the answer, or {@link #UNKNOWN}
+     */
+    void complete(int status) throws IOException {
+        tell(status);
+    }
+
+    /** Returns whether the answer is still the application's to write. */
+    private boolean tell(int status) throws IOException {
+        lock.lock();
+        try {
+            if (!replaced) {
+                tellWhatIsNew(status);
+            }
+            return !replaced;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void tellWhatIsNew(int status) throws IOException {
+        context.prepareAnswer();
+        List<BranchMember> members = members();
+        if (isCommitted()) {
+            if (!write(members).equals(told)) {
+                context.setRollbackOnly(reason("its answer was under way before all its work was done"));
+                enlistment.abort();
+            }
+            return;
+        }
+        Optional<ProblemAnswer> refusal = enlistment.secure(status, members);
+        if (refusal.isPresent()) {
+            giveUp(status, refusal.get());
+        } else {
+            name(members);
+        }
+    }
+
+    private void name(List<BranchMember> members) {
+        String value = write(members);
+        if (!value.isEmpty()) {
+            setHeader(Headers.BRANCH, value);
+        }
+        told = value;
+    }
+
+    /** Rolls back what nobody can stand for, and sees that the answer does not look like a success. */
+    private void giveUp(int status, ProblemAnswer refusal) throws IOException {
+        local.rollBack(context);
+        context.setRollbackOnly(reason(refusal.detail()));
+        if (status >= SC_BAD_REQUEST) {
+            name(members());
+            return;
+        }
+        super.reset();
+        name(members());
+        refusal.write(request, (HttpServletResponse) getResponse());
+        replaced = true;
+    }
+
+    private static AbortReason reason(@Nullable String why) {
+        return new AbortReason(AbortReason.Code.INITIATOR, null, why);
+    }
+
+    /** The members that the answer names: all, or where their list is too long one of its own that votes NO. */
+    private List<BranchMember> members() {
+        List<BranchMember> members = context.answerMembers();
+        if (write(members).length() <= BranchField.BRANCH_LIMIT) {
+            return members;
+        }
+        context.setRollbackOnly("Too many branches were called: their list is over 6 KiB");
+        if (!isCommitted()) {
+            setStatus(SC_INTERNAL_SERVER_ERROR);
+        }
+        List<BranchMember> own = context.ownMembers();
+        return own.isEmpty() ? List.of() : List.of(own.getFirst().withVote(Vote.NO));
+    }
+
+    private String write(List<BranchMember> members) {
+        return always ? BranchField.writeEnded(members) : BranchField.write(members);
+    }
+}

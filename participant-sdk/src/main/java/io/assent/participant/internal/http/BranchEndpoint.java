@@ -1,0 +1,137 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.MessageBatch;
+import io.assent.protocol.message.MessageForm;
+import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.MediaType;
+import tools.jackson.core.JacksonException;
+
+/**
+ * The endpoint to which coordinators send messages, apart from the application's own web layer: a servlet, so that no
+ * converter, interceptor or advice of the application stands in its way.
+ */
+public final class BranchEndpoint extends HttpServlet {
+
+    /** Where it is, below the application's context path. */
+    public static final String PATH = "/assent/v1/branches";
+
+    private static final int MAX_MESSAGES = 256;
+    private static final int MAX_BYTES = 512 * 1024;
+
+    /** More requests at once than coordinators of a large cluster send. */
+    private static final int MAX_REQUESTS = 64;
+
+    private final transient ParticipantMessages messages;
+    private final transient BearerSecret secret;
+    private final transient @Nullable CoordinatorKeys keys;
+    private final boolean peers;
+    private final transient Semaphore permits = new Semaphore(MAX_REQUESTS);
+
+    /**
+     * An endpoint that lets these messages through.
+     *
+     * @param secret what whoever sends must know
+     * @param keys by which coordinators must have signed, so that the secret is enough for peers only; null when the secret
+     *     is enough for all
+     * @param peers whether other members of a transaction may ask as well
+     */
+    public BranchEndpoint(
+            ParticipantMessages messages, BearerSecret secret, @Nullable CoordinatorKeys keys, boolean peers) {
+        this.messages = messages;
+        this.secret = secret;
+        this.keys = keys;
+        this.peers = peers;
+    }
+
+    @Override
+    protected void doPost(HttpServletRequest request, HttpServletResponse response) throws IOException {
+        boolean known = secret.admits(request.getHeader(HttpHeaders.AUTHORIZATION));
+        boolean coordinator = keys == null ? known : keys.admit(request.getHeader(Headers.COORDINATOR_SIGNATURE));
+        if (!coordinator && !(known && peers)) {
+            response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
+            refuse(
+                    request,
+                    response,
+                    ProblemType.UNAUTHENTICATED,
+                    keys == null
+                            ? "Send the cluster's secret as Authorization: Bearer"
+                            : "Only coordinators may send here, and prove themselves by "
+                                    + Headers.COORDINATOR_SIGNATURE);
+            return;
+        }
+        if (!permits.tryAcquire()) {
+            refuse(request, response, ProblemType.NOT_READY, "Too many requests at once; nothing was processed");
+            return;
+        }
+        try {
+            answer(request, response, coordinator);
+        } finally {
+            permits.release();
+        }
+    }
+
+    private void answer(HttpServletRequest request, HttpServletResponse response, boolean coordinator)
+            throws IOException {
+        byte[] body = request.getInputStream().readNBytes(MAX_BYTES + 1);
+        if (body.length > MAX_BYTES) {
+            refuse(request, response, ProblemType.TOO_LARGE, "A request has at most " + MAX_BYTES + " bytes");
+            return;
+        }
+        MessageBatch batch = read(body);
+        if (batch == null || batch.messages() == null) {
+            refuse(request, response, ProblemType.INVALID_REQUEST, "Send a JSON object with the field \"messages\"");
+            return;
+        }
+        if (batch.messages().size() > MAX_MESSAGES) {
+            refuse(request, response, ProblemType.TOO_LARGE, "A request has at most " + MAX_MESSAGES + " messages");
+            return;
+        }
+        boolean movesHorizons = batch.horizons() != null && !batch.horizons().isEmpty();
+        if (movesHorizons && !coordinator
+                || !batch.messages().stream().allMatch(form -> form.from() == null ? coordinator : mayAsk(form))) {
+            refuse(
+                    request,
+                    response,
+                    ProblemType.FORBIDDEN,
+                    "Another member of a transaction may only ask, about THREE_PHASE, and only where"
+                            + " assent.participant.peers=true; nothing was processed");
+            return;
+        }
+        byte[] answer = WireJson.MAPPER.writeValueAsBytes(messages.answer(batch));
+        response.setContentType(MediaType.APPLICATION_JSON_VALUE);
+        response.setContentLength(answer.length);
+        response.getOutputStream().write(answer);
+    }
+
+    /** A peer's question may write a tombstone, so it is refused before anything is written (rule T1). */
+    private boolean mayAsk(MessageForm form) {
+        return peers
+                && form.toMessage(0).orElse(null) instanceof Message.Inquire question
+                && question.protocol().preCommits();
+    }
+
+    private @Nullable MessageBatch read(byte[] body) {
+        try {
+            return WireJson.MAPPER.readValue(body, MessageBatch.class);
+        } catch (JacksonException e) {
+            log("A request of a coordinator is not valid: " + e.getOriginalMessage());
+            return null;
+        }
+    }
+
+    private static void refuse(
+            HttpServletRequest request, HttpServletResponse response, ProblemType type, String detail)
+            throws IOException {
+        new ProblemAnswer(type, detail, null).writeForRepetition(request, response);
+    }
+}

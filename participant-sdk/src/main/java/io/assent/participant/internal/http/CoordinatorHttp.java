@@ -1,0 +1,241 @@
+package io.assent.participant.internal.http;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ProblemView;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/** One request to one coordinator, and what its answer means; never repeats anything. */
+final class CoordinatorHttp {
+
+    private static final JsonMapper JSON = mapper();
+
+    /** How much longer than its head the body of an answer may take. */
+    private static final Duration BODY = Duration.ofMillis(500);
+
+    private final HttpClient plain;
+    private final HttpClient secure;
+    private final @Nullable String secret;
+    private final Duration requestTimeout;
+
+    /**
+     * A client with its own connections.
+     *
+     * @param secret sent as a bearer token; null where the cluster is open
+     * @param connectTimeout of every connection
+     * @param requestTimeout until every answer must have begun
+     */
+    CoordinatorHttp(@Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
+        // Nothing that takes an answer blocks, and handing it from thread to thread costs more than reading it.
+        // Only TLS is work for several threads.
+        this(
+                builder(connectTimeout).executor(Runnable::run).build(),
+                builder(connectTimeout).build(),
+                secret,
+                requestTimeout);
+    }
+
+    private CoordinatorHttp(HttpClient plain, HttpClient secure, @Nullable String secret, Duration requestTimeout) {
+        this.plain = plain;
+        this.secure = secure;
+        this.secret = secret;
+        this.requestTimeout = requestTimeout;
+    }
+
+    private static HttpClient.Builder builder(Duration connectTimeout) {
+        // No h2c upgrade: it costs a round trip on clear text and buys nothing here.
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .followRedirects(HttpClient.Redirect.NEVER)
+                .connectTimeout(connectTimeout);
+    }
+
+    private HttpClient client(URI url) {
+        return "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
+    }
+
+    /** The same with the same connections, for requests whose answer must have begun in this time. */
+    CoordinatorHttp within(Duration requestTimeout) {
+        return new CoordinatorHttp(plain, secure, secret, requestTimeout);
+    }
+
+    /**
+     * Sends a body of JSON without waiting for the answer.
+     *
+     * @param answer takes it as it comes
+     */
+    <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> answer) {
+        return client(url).sendAsync(request(HttpMethod.POST, url, json), answer);
+    }
+
+    private HttpRequest request(HttpMethod method, URI url, byte @Nullable [] json) {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(url).timeout(requestTimeout).header(HttpHeaders.ACCEPT, MediaType.ALL_VALUE);
+        if (json != null) {
+            request.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE);
+        }
+        if (secret != null) {
+            request.header(HttpHeaders.AUTHORIZATION, "Bearer " + secret);
+        }
+        return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json))
+                .build();
+    }
+
+    /** Until when the answer to a request must have begun. */
+    Duration requestTimeout() {
+        return requestTimeout;
+    }
+
+    /** Writes the forms of the API: a field that is null is left out. */
+    static JsonMapper mapper() {
+        return JsonMapper.builder()
+                .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
+                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .build();
+    }
+
+    /**
+     * An answer that stands.
+     *
+     * @param body what it says
+     * @param leader who leads the group, where the answer tells
+     */
+    record Response<T>(T body, Optional<URI> leader) {
+
+        static <T> Response<T> of(T body) {
+            return new Response<>(body, Optional.empty());
+        }
+
+        /** The same answer, read as another thing. */
+        <U> Response<U> as(U other) {
+            return new Response<>(other, leader);
+        }
+    }
+
+    /**
+     * Sends the request once.
+     *
+     * @param body sent as JSON, or null
+     * @throws NoAnswerException when the answer is missing or may change with a repetition
+     * @throws CoordinatorRefusedException when the coordinator refuses for good
+     */
+    <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
+        HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
+        CompletableFuture<HttpResponse<byte[]>> exchange =
+                client(url).sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
+        try {
+            // The client's own limit ends with the headers, and tells a connection never made from a late answer.
+            return read(method, await(exchange, requestTimeout.plus(BODY), url.toString()), type);
+        } catch (JacksonException e) {
+            throw new NoAnswerException(url + ": an answer that cannot be read", Duration.ZERO, e);
+        } finally {
+            if (!exchange.isDone()) {
+                exchange.cancel(true);
+            }
+        }
+    }
+
+    /**
+     * Waits for the answer of this URL.
+     *
+     * @throws NoAnswerException when it fails or is late
+     */
+    static <T> T await(CompletableFuture<T> answer, Duration longest, String url) {
+        try {
+            return answer.get(longest.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new NoAnswerException(url + ": no answer in time", Duration.ZERO, e);
+        } catch (ExecutionException e) {
+            throw new NoAnswerException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NoAnswerException(url + ": the thread was interrupted", Duration.ZERO, e);
+        }
+    }
+
+    private static <T> Response<T> read(HttpMethod method, HttpResponse<byte[]> response, Class<T> type) {
+        if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
+            throw refusal(method, response.uri(), problem(response), header(response, HttpHeaders.RETRY_AFTER));
+        }
+        T body = body(response, type);
+        if (body == null) {
+            throw new NoAnswerException(response.uri() + ": an empty answer", Duration.ZERO, null);
+        }
+        return new Response<>(body, url(header(response, Headers.LEADER)));
+    }
+
+    private static <T> @Nullable T body(HttpResponse<byte[]> response, Class<T> type) {
+        return response.body().length == 0 ? null : JSON.readValue(response.body(), type);
+    }
+
+    private static @Nullable String header(HttpResponse<?> response, String name) {
+        return response.headers().firstValue(name).orElse(null);
+    }
+
+    /**
+     * What a problem means for who sent the request.
+     *
+     * @param retryAfter seconds as the answer names them, or null
+     * @return {@link CoordinatorRefusedException} when the coordinator refuses for good, else {@link NoAnswerException}
+     */
+    static RuntimeException refusal(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
+        ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
+        String words = url + ": status " + problem.status() + ", " + problem.detail();
+        if (type == ProblemType.OVERLOADED) {
+            return NoAnswerException.overloaded(words, duration(retryAfter));
+        }
+        return type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError()
+                ? new CoordinatorRefusedException(method + " " + url.getPath(), problem.status(), problem)
+                : new NoAnswerException(words, duration(retryAfter), null);
+    }
+
+    private static ProblemView problem(HttpResponse<byte[]> response) {
+        if (StringUtils.startsWithIgnoreCase(
+                header(response, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE)) {
+            ProblemView problem = body(response, ProblemView.class);
+            if (problem != null && problem.type() != null) {
+                return problem;
+            }
+        }
+        String detail = "an answer that is not one of Assent's: is this the base URL of a coordinator?";
+        return ProblemView.blank(response.statusCode(), "Status " + response.statusCode(), detail, null);
+    }
+
+    /** The URL that a coordinator names, if it is one. */
+    static Optional<URI> url(@Nullable String text) {
+        try {
+            return text == null ? Optional.empty() : Optional.of(URI.create(text.trim()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Duration duration(@Nullable String seconds) {
+        try {
+            return seconds == null ? Duration.ZERO : Duration.ofSeconds(Integer.parseUnsignedInt(seconds.trim()));
+        } catch (NumberFormatException e) {
+            return Duration.ZERO;
+        }
+    }
+}

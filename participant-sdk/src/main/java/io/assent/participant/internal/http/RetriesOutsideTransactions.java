@@ -1,0 +1,42 @@
+package io.assent.participant.internal.http;
+
+import io.assent.protocol.api.Headers;
+import java.io.IOException;
+import org.apache.hc.client5.http.HttpRequestRetryStrategy;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
+import org.apache.hc.core5.http.HttpRequest;
+import org.apache.hc.core5.http.HttpResponse;
+import org.apache.hc.core5.http.protocol.HttpContext;
+import org.apache.hc.core5.util.TimeValue;
+import org.jspecify.annotations.Nullable;
+
+/** Repeats what another strategy repeats, but no call of a transaction. */
+public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
+
+    private final HttpRequestRetryStrategy others;
+
+    /** Creates a strategy that delegates for calls outside transactions. */
+    public RetriesOutsideTransactions(HttpRequestRetryStrategy others) {
+        this.others = others;
+    }
+
+    @Override
+    public boolean retryRequest(HttpRequest request, IOException failure, int times, HttpContext context) {
+        return !isInTransaction(request) && others.retryRequest(request, failure, times, context);
+    }
+
+    @Override
+    public boolean retryRequest(HttpResponse response, int times, HttpContext context) {
+        return !isInTransaction(HttpClientContext.cast(context).getRequest())
+                && others.retryRequest(response, times, context);
+    }
+
+    @Override
+    public TimeValue getRetryInterval(HttpResponse response, int times, HttpContext context) {
+        return others.getRetryInterval(response, times, context);
+    }
+
+    private static boolean isInTransaction(@Nullable HttpRequest request) {
+        return request != null && request.containsHeader(Headers.TRANSACTION);
+    }
+}

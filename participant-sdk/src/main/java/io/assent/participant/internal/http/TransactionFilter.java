@@ -1,0 +1,185 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.AnswerPath;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.MalformedBranchFieldException;
+import io.assent.participant.ReceivedCall;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.initiator.TransactionSettings;
+import io.assent.protocol.MalformedTransactionIdException;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.web.filter.OncePerRequestFilter;
+
+/**
+ * Reads the propagation headers of a request into the {@link TransactionContext} of its thread, and has the answer name
+ * the branches that were touched, here or behind, error answers included.
+ */
+public final class TransactionFilter extends OncePerRequestFilter {
+
+    static final String PROVEN = "proven";
+
+    private static final String NOW = "now";
+
+    private final CoordinatorClient coordinators;
+    private final Duration defaultTimeout;
+    private final Supplier<LocalBranches> local;
+
+    /**
+     * A filter.
+     *
+     * @param defaultTimeout for requests that name none
+     * @param local gives the service's own branches, in which the request may work
+     */
+    public TransactionFilter(CoordinatorClient coordinators, Duration defaultTimeout, Supplier<LocalBranches> local) {
+        this.coordinators = coordinators;
+        this.defaultTimeout = defaultTimeout;
+        this.local = local;
+    }
+
+    @Override
+    protected boolean shouldNotFilter(HttpServletRequest request) {
+        return request.getHeader(Headers.TRANSACTION) == null;
+    }
+
+    @Override
+    protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        ReceivedCall call;
+        try {
+            call = read(request);
+        } catch (MalformedTransactionIdException e) {
+            refuse(request, response, ProblemType.MALFORMED_ID, Headers.TRANSACTION + ": " + e.getMessage());
+            return;
+        } catch (MalformedBranchFieldException e) {
+            refuse(
+                    request,
+                    response,
+                    ProblemType.INVALID_REQUEST,
+                    Headers.BRANCHES + " or " + Headers.WAITING + ": " + e.getMessage());
+            return;
+        } catch (DateTimeException e) {
+            refuse(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
+            return;
+        }
+        serve(TransactionContext.received(call), request, response, chain);
+    }
+
+    private void serve(
+            TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        LocalBranches branches = local.get();
+        AnswerOfBranches answer =
+                new AnswerOfBranches(request, response, context, branches, new Enlistment(coordinators, context));
+        TransactionContext.Scope bound = context.bind();
+        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
+        try {
+            TransactionContext.Scope entered = branches.enterRequest(context, answer::isCommitted);
+            try {
+                chain.doFilter(request, answer);
+            } finally {
+                entered.close();
+            }
+            status = request.isAsyncStarted() ? AnswerOfBranches.UNKNOWN : answer.getStatus();
+        } finally {
+            try {
+                // What comes later is only the body, perhaps none: the work of this request is done.
+                answer.complete(status);
+            } finally {
+                if (request.isAsyncStarted()) {
+                    request.getAsyncContext().addListener(new LateEnd(answer, context));
+                } else {
+                    context.end();
+                }
+                bound.close();
+            }
+        }
+    }
+
+    private ReceivedCall read(HttpServletRequest request) {
+        TransactionId transaction =
+                TransactionId.parse(request.getHeader(Headers.TRANSACTION).trim());
+        List<String> branches = Collections.list(request.getHeaders(Headers.BRANCHES));
+        List<String> waiting = Collections.list(request.getHeaders(Headers.WAITING));
+        return new ReceivedCall(
+                transaction,
+                transaction.protocol(),
+                timeLeft(request.getHeader(Headers.TIMEOUT)),
+                NOW.equals(request.getHeader(Headers.PREPARE)),
+                branches.isEmpty() ? List.of() : BranchField.readLive(branches),
+                waiting.isEmpty() ? Set.of() : BranchField.readParticipants(waiting),
+                path(request.getHeader(Headers.PATH)));
+    }
+
+    private static AnswerPath path(@Nullable String text) {
+        if (text == null) {
+            return AnswerPath.UNTOLD;
+        }
+        return PROVEN.equals(text.trim()) ? AnswerPath.PROVEN : AnswerPath.UNPROVEN;
+    }
+
+    private Duration timeLeft(@Nullable String text) {
+        if (text == null) {
+            return defaultTimeout;
+        }
+        Duration left;
+        try {
+            left = Duration.parse(text.trim());
+        } catch (DateTimeException e) {
+            throw new DateTimeException(Headers.TIMEOUT + ": not an ISO-8601 duration such as PT24.5S: " + text, e);
+        }
+        if (left.isNegative() || left.compareTo(TransactionSettings.LONGEST) > 0) {
+            throw new DateTimeException(Headers.TIMEOUT + ": from PT0S to PT24H, not " + text);
+        }
+        return left;
+    }
+
+    private static void refuse(
+            HttpServletRequest request, HttpServletResponse response, ProblemType type, @Nullable String detail)
+            throws IOException {
+        new ProblemAnswer(type, detail, null).write(request, response);
+    }
+
+    /** Sees that what the answer told is still true when it has ended, on whatever thread that was. */
+    private record LateEnd(AnswerOfBranches answer, TransactionContext context) implements AsyncListener {
+        @Override
+        public void onComplete(AsyncEvent event) throws IOException {
+            try {
+                answer.complete(answer.getStatus());
+            } finally {
+                context.end();
+            }
+        }
+
+        @Override
+        public void onTimeout(AsyncEvent event) {
+            // The answer to that, an error, is still to come.
+        }
+
+        @Override
+        public void onError(AsyncEvent event) {
+            // Likewise.
+        }
+
+        @Override
+        public void onStartAsync(AsyncEvent event) {
+            event.getAsyncContext().addListener(this);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.assent.participant.internal.jdbc;
+
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A savepoint in a branch, set by SQL.
+ *
+ * @param number of the savepoint in its session
+ * @param identifier by which the database knows it
+ * @param name that the application gave it, or null
+ */
+record BranchSavepoint(
+        int number, String identifier, @Nullable String name) implements Savepoint {
+
+    /**
+     * The savepoint that was given out for a branch.
+     *
+     * @throws SQLException when it is another kind of savepoint
+     */
+    static BranchSavepoint of(@Nullable Object savepoint) throws SQLException {
+        if (savepoint instanceof BranchSavepoint ours) {
+            return ours;
+        }
+        throw new SQLException("This savepoint was not set in the branch: " + savepoint);
+    }
+
+    @Override
+    public int getSavepointId() throws SQLException {
+        if (name != null) {
+            throw new SQLException("The savepoint has a name: " + name);
+        }
+        return number;
+    }
+
+    @Override
+    public String getSavepointName() throws SQLException {
+        if (name == null) {
+            throw new SQLException("The savepoint has no name");
+        }
+        return name;
+    }
+}

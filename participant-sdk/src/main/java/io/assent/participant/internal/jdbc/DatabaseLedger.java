@@ -1,0 +1,145 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.spi.Ledger;
+import io.assent.protocol.TransactionId;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a participant knows durably apart from its branches (table {@code assent_meta}): the participant id to which its
+ * database is bound, the incarnations of groups that its own coordinators spoke for, and the horizons below which
+ * transactions are forgotten. Kept in memory too; safe for use by several threads.
+ */
+public final class DatabaseLedger implements Ledger {
+
+    private static final String PARTICIPANT = "participant";
+    private static final String INCARNATION = "incarnation:";
+    private static final String HORIZON = "horizon:";
+    private static final String SELECT = "SELECT meta_value FROM assent_meta WHERE meta_key = ?";
+    private static final String INSERT = "INSERT INTO assent_meta (meta_key, meta_value) VALUES (?, ?)";
+    private static final String RAISE = "UPDATE assent_meta SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
+    private static final Pattern ID_TEXT = Pattern.compile("[0-9a-v]{" + TransactionId.TEXT_LENGTH + "}");
+
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseLedger.class);
+
+    private final String participant;
+    private final LocalTransactions transactions;
+    private final Dialect dialect;
+    private final Set<String> incarnations = ConcurrentHashMap.newKeySet();
+    private final Map<String, String> horizons = new ConcurrentHashMap<>();
+
+    /** A ledger that knows nothing before {@link #open}. */
+    public DatabaseLedger(String participant, DataSource dataSource, Dialect dialect) {
+        this.participant = participant;
+        this.transactions = new LocalTransactions(dataSource, dialect);
+        this.dialect = dialect;
+    }
+
+    /**
+     * Binds the database to the participant when it is bound to none yet, and reads what is known.
+     *
+     * @throws StartupRefusedException when the database belongs to another participant
+     */
+    public void open() throws SQLException {
+        incarnations.addAll(all(INCARNATION));
+        all(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
+        put(PARTICIPANT, participant);
+        String bound = transactions.run(
+                connection -> Sql.text(connection, SELECT, PARTICIPANT).orElse(""));
+        if (!participant.equals(bound)) {
+            throw new StartupRefusedException(
+                    "The database belongs to the participant \"" + bound + "\", not to \"" + participant
+                            + "\": a participant id is bound to its database for good.",
+                    "Set assent.participant.id=" + bound + ", or use another database.");
+        }
+    }
+
+    private List<String> all(String kind) throws SQLException {
+        String query = "SELECT meta_value FROM assent_meta WHERE meta_key LIKE ?";
+        return transactions.run(connection -> Sql.column(connection, 0, query, kind + "%"));
+    }
+
+    /**
+     * Whether the transaction is at or below a horizon that this connection sees, whichever instance stored it. A
+     * horizon is stored before the rows at or below it are deleted.
+     */
+    static boolean isBelowHorizon(Connection connection, TransactionId transaction) throws SQLException {
+        String key = HORIZON + transaction.incarnationText();
+        return Sql.text(connection, SELECT + " AND meta_value >= ?", key, transaction.toString())
+                .isPresent();
+    }
+
+    @Override
+    public boolean knows(TransactionId transaction) {
+        return incarnations.contains(transaction.incarnationText());
+    }
+
+    @Override
+    public boolean learn(String incarnation) {
+        if (incarnations.contains(incarnation)) {
+            return true;
+        }
+        try {
+            put(INCARNATION + incarnation, incarnation);
+            incarnations.add(incarnation);
+            return true;
+        } catch (SQLException e) {
+            LOG.warn("An incarnation could not be noted: incarnation={}", incarnation, e);
+            return false;
+        }
+    }
+
+    @Override
+    public boolean isForgotten(TransactionId transaction) {
+        String horizon = horizons.get(transaction.incarnationText());
+        return horizon != null && transaction.toString().compareTo(horizon) <= 0;
+    }
+
+    @Override
+    public boolean advance(String horizon) {
+        if (!ID_TEXT.matcher(horizon).matches()) {
+            return false;
+        }
+        String incarnation = incarnationOf(horizon);
+        String before = horizons.get(incarnation);
+        if (before != null && before.compareTo(horizon) >= 0) {
+            return false;
+        }
+        try {
+            String key = HORIZON + incarnation;
+            put(key, horizon);
+            transactions.run(connection -> Sql.execute(connection, RAISE, horizon, key, horizon));
+        } catch (SQLException e) {
+            LOG.warn("A horizon could not be noted: horizon={}", horizon, e);
+            return false;
+        }
+        horizons.merge(incarnation, horizon, (one, other) -> one.compareTo(other) >= 0 ? one : other);
+        return true;
+    }
+
+    private static String incarnationOf(String id) {
+        return id.substring(0, TransactionId.INCARNATION_TEXT_LENGTH);
+    }
+
+    /** Inserts the pair unless the key is there. */
+    private void put(String key, String value) throws SQLException {
+        try {
+            transactions.run(connection ->
+                    Sql.text(connection, SELECT, key).isPresent() ? 0 : Sql.execute(connection, INSERT, key, value));
+        } catch (SQLException e) {
+            if (!dialect.isDuplicateKey(e)) {
+                throw e;
+            }
+        }
+    }
+}

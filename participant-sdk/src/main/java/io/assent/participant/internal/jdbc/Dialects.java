@@ -1,0 +1,37 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.springframework.core.io.support.SpringFactoriesLoader;
+
+/** The engines in which branches may live: those that come with the SDK, and those that others add. */
+public final class Dialects {
+
+    private Dialects() {}
+
+    /**
+     * A new dialect for the database behind this connection: one of it, with its guard, for all of the service.
+     *
+     * @throws StartupRefusedException when there is none
+     */
+    public static Dialect of(Connection connection) throws SQLException {
+        List<Dialect> known = SpringFactoriesLoader.forDefaultResourceLocation().load(Dialect.class);
+        DatabaseMetaData database = connection.getMetaData();
+        for (Dialect dialect : known) {
+            if (dialect.isFor(database)) {
+                return dialect;
+            }
+        }
+        throw new StartupRefusedException(
+                "A branch cannot live in the database " + database.getDatabaseProductName()
+                        + ": nobody has told the SDK how it treats prepared transactions.",
+                "Use one of these: "
+                        + known.stream().map(Dialect::versions).sorted().collect(Collectors.joining(", "))
+                        + "; or add an implementation of " + Dialect.class.getName() + ".");
+    }
+}

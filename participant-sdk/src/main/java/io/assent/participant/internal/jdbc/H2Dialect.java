@@ -1,0 +1,181 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.DatabaseGuard;
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import javax.transaction.xa.XAException;
+import javax.transaction.xa.XAResource;
+import javax.transaction.xa.Xid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** H2, embedded or in server mode, for one instance of the service. */
+final class H2Dialect implements Dialect {
+
+    private static final Logger LOG = LoggerFactory.getLogger(H2Dialect.class);
+
+    private static final Pattern DELAYED =
+            Pattern.compile(";\\s*WRITE_DELAY\\s*=\\s*0*[1-9]", Pattern.CASE_INSENSITIVE);
+
+    private static final int DUPLICATE_KEY = 23505;
+    private static final int LOCK_TIMEOUT = 50200;
+    private static final int CONCURRENT_UPDATE = 90131;
+
+    private final DatabaseGuard guard = new H2Guard();
+
+    @Override
+    public String name() {
+        return "h2";
+    }
+
+    @Override
+    public String versions() {
+        return "H2 2.4";
+    }
+
+    @Override
+    public boolean isFor(DatabaseMetaData database) throws SQLException {
+        return "H2".equals(database.getDatabaseProductName());
+    }
+
+    /** With H2's default, a commit that was acknowledged may be lost when the process is killed (section 1.8). */
+    @Override
+    public void makeReady(Connection connection, int branches) throws SQLException {
+        warnOfClosing(connection);
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SET WRITE_DELAY 0");
+        } catch (SQLException e) {
+            if (Sql.number(
+                            connection,
+                            "SELECT CAST(SETTING_VALUE AS INTEGER) FROM INFORMATION_SCHEMA.SETTINGS"
+                                    + " WHERE SETTING_NAME = 'WRITE_DELAY'")
+                    != 0) {
+                throw new StartupRefusedException(
+                        "H2 acknowledges commits before they are durable, and this user may not change that ("
+                                + e.getMessage() + ").",
+                        "Add ;WRITE_DELAY=0 to the database URL, or connect once as an administrator and run SET"
+                                + " WRITE_DELAY 0.");
+            }
+        }
+    }
+
+    /** H2 runs the settings of its URL with every new connection, for the whole database. */
+    @Override
+    public void checkUrl(String url) {
+        if (DELAYED.matcher(url).find()) {
+            throw new StartupRefusedException(
+                    "The database URL has H2 acknowledge commits before they are durable, again with every connection.",
+                    "Remove ;WRITE_DELAY=... from it, or set it to 0.");
+        }
+    }
+
+    private static void warnOfClosing(Connection connection) throws SQLException {
+        if (Sql.number(
+                        connection,
+                        "SELECT COUNT(*) FROM INFORMATION_SCHEMA.SETTINGS"
+                                + " WHERE SETTING_NAME = 'DB_CLOSE_ON_EXIT' AND SETTING_VALUE = 'TRUE'")
+                > 0) {
+            LOG.warn("H2 closes this database as soon as the process is asked to end, so that prepared branches have to"
+                    + " wait for the next start: add ;DB_CLOSE_ON_EXIT=FALSE to its URL");
+        }
+    }
+
+    /** Closing a connection with a prepared branch rolls the branch back silently (section 1.8). */
+    @Override
+    public Prepared prepared() {
+        return Prepared.LOST_WITH_CONNECTION;
+    }
+
+    @Override
+    public DatabaseGuard guard() {
+        return guard;
+    }
+
+    @Override
+    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+        long usual = Sql.number(connection, "SELECT LOCK_TIMEOUT()");
+        Sql.execute(connection, "SET LOCK_TIMEOUT " + atMost.toMillis());
+        try {
+            Sql.execute(connection, insert, values);
+        } finally {
+            Sql.execute(connection, "SET LOCK_TIMEOUT " + usual); // The session goes back to its pool after an error.
+        }
+    }
+
+    @Override
+    public boolean isDuplicateKey(SQLException failure) {
+        return failure.getErrorCode() == DUPLICATE_KEY;
+    }
+
+    @Override
+    public boolean isLockTimeout(SQLException failure) {
+        return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == CONCURRENT_UPDATE;
+    }
+
+    @Override
+    public boolean hasUncommittedChanges(Connection connection) throws SQLException {
+        return Sql.number(
+                        connection,
+                        "SELECT CAST(CONTAINS_UNCOMMITTED AS INTEGER) FROM INFORMATION_SCHEMA.SESSIONS"
+                                + " WHERE SESSION_ID = SESSION_ID()")
+                != 0;
+    }
+
+    /**
+     * Rolls back what is listed under the name of a branch that is over. The row of a prepared branch is inside of it:
+     * nobody sees it before the branch has ended. So what is listed although its row is seen is not that branch: H2 keeps
+     * the name of a branch that it settled after a restart, and after the next kill it lists under that name whatever was
+     * in flight in its place, work that never voted.
+     */
+    @Override
+    public List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
+            throws XAException, SQLException {
+        List<Xid> listed = Dialect.super.listPrepared(resource, wanted, ended);
+        List<Xid> over = new ArrayList<>();
+        for (Xid branch : listed) {
+            if (ended.isSeen(branch)) {
+                over.add(branch);
+            }
+        }
+        if (over.isEmpty()) {
+            return listed;
+        }
+        // A branch may have ended between the two readings.
+        List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
+        for (Xid branch : over) {
+            listed.remove(branch);
+            if (stillListed.stream().anyMatch(still -> isSame(still, branch))) {
+                LOG.warn("Work that never voted was listed as a branch that is over: {}", branch);
+                resource.rollback(branch);
+                // H2 rolls back what was listed on the connection since the last time.
+                Dialect.super.listPrepared(resource, wanted, ended);
+            }
+        }
+        return listed;
+    }
+
+    private static boolean isSame(Xid one, Xid other) {
+        return one.getFormatId() == other.getFormatId()
+                && Arrays.equals(one.getGlobalTransactionId(), other.getGlobalTransactionId())
+                && Arrays.equals(one.getBranchQualifier(), other.getBranchQualifier());
+    }
+
+    /** On a fresh connection H2 rolls back what it has listed on that connection, and else does nothing. */
+    @Override
+    public void rollBackPrepared(XAResource resource, Xid branch) throws XAException {
+        if (Arrays.stream(resource.recover(XAResource.TMSTARTRSCAN | XAResource.TMENDRSCAN))
+                .anyMatch(listed -> isSame(listed, branch))) {
+            resource.rollback(branch);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.assent.participant.internal.jdbc;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Locale;
+
+/** MariaDB. From 10.5 on a prepared branch outlives its connection. */
+final class MariaDbDialect extends MySqlFamily {
+
+    private static final int FIRST_MAJOR = 10;
+    private static final int FIRST_MINOR = 5;
+
+    @Override
+    public String name() {
+        return "mariadb";
+    }
+
+    @Override
+    public String versions() {
+        return "MariaDB " + FIRST_MAJOR + "." + FIRST_MINOR + " and later";
+    }
+
+    @Override
+    public boolean isFor(DatabaseMetaData database) throws SQLException {
+        return isMariaDb(database);
+    }
+
+    /** MySQL's driver calls it MySQL; the version tells. */
+    static boolean isMariaDb(DatabaseMetaData database) throws SQLException {
+        return (database.getDatabaseProductName() + database.getDatabaseProductVersion())
+                .toLowerCase(Locale.ROOT)
+                .contains("mariadb");
+    }
+
+    @Override
+    public void makeReady(Connection connection, int branches) throws SQLException {
+        requireVersion(connection, FIRST_MAJOR, FIRST_MINOR, 0);
+        checkDurability(connection);
+    }
+
+    @Override
+    public Prepared prepared() {
+        return Prepared.BOUND_TO_CONNECTION;
+    }
+
+    @Override
+    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+        Sql.execute(
+                connection,
+                "SET STATEMENT innodb_lock_wait_timeout = " + wholeSeconds(atMost) + " FOR " + insert,
+                values);
+    }
+}

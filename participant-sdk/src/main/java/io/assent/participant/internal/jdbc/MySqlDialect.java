@@ -1,0 +1,57 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** MySQL. From 8.0.30 on what is prepared and the binary log agree after a crash. */
+final class MySqlDialect extends MySqlFamily {
+
+    private volatile Prepared prepared = Prepared.BOUND_TO_CONNECTION;
+
+    @Override
+    public String name() {
+        return "mysql";
+    }
+
+    @Override
+    public String versions() {
+        return "MySQL 8.0.30 and later";
+    }
+
+    @Override
+    public boolean isFor(DatabaseMetaData database) throws SQLException {
+        return "MySQL".equals(database.getDatabaseProductName()) && !MariaDbDialect.isMariaDb(database);
+    }
+
+    @Override
+    public void makeReady(Connection connection, int branches) throws SQLException {
+        requireVersion(connection, 8, 0, 30);
+        checkDurability(connection);
+        try {
+            Sql.execute(connection, "XA RECOVER");
+        } catch (SQLException e) {
+            throw new StartupRefusedException(
+                    "The database does not show this user which branches are prepared (" + e.getMessage()
+                            + "), so that none could be ended after a crash.",
+                    "Run: GRANT XA_RECOVER_ADMIN ON *.* TO the user of the service.");
+        }
+        if (Sql.number(connection, "SELECT @@xa_detach_on_prepare") != 0) {
+            prepared = Prepared.FREE;
+        }
+    }
+
+    /** Depends on xa_detach_on_prepare, which is on by default. */
+    @Override
+    public Prepared prepared() {
+        return prepared;
+    }
+
+    @Override
+    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+        String hint = "INSERT /*+ SET_VAR(innodb_lock_wait_timeout = " + wholeSeconds(atMost) + ") */";
+        Sql.execute(connection, insert.replaceFirst("(?i)^INSERT", hint), values);
+    }
+}

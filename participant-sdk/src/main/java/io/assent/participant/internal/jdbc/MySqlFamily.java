@@ -1,0 +1,92 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What MariaDB and MySQL have in common: InnoDB, and XA as statements. */
+abstract class MySqlFamily implements Dialect {
+
+    private static final int DUPLICATE_KEY = 1062;
+    private static final int LOCK_TIMEOUT = 1205;
+    private static final int DEADLOCK = 1213;
+
+    /** MariaDB may put 5.5.5- before its own, for old clients. */
+    private static final Pattern VERSION = Pattern.compile("(?:5\\.5\\.5-)?(\\d+)\\.(\\d+)\\.(\\d+).*");
+
+    private static final Logger LOG = LoggerFactory.getLogger(MySqlFamily.class);
+
+    /** Refuses a version before this one; drivers of one engine read those of the other wrongly. */
+    final void requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
+        String version = Sql.text(connection, "SELECT VERSION()").orElse("");
+        if (!isFrom(version, major, minor, patch)) {
+            throw new StartupRefusedException(
+                    "A branch is not safe in this database: it is of version " + version + ".",
+                    "Use " + versions() + ".");
+        }
+    }
+
+    /** Whether what the server says of itself is this version or a later one. */
+    static boolean isFrom(String version, int... first) {
+        Matcher numbers = VERSION.matcher(version);
+        if (!numbers.matches()) {
+            return false;
+        }
+        int[] has = IntStream.rangeClosed(1, first.length)
+                .map(group -> Integer.parseInt(numbers.group(group)))
+                .toArray();
+        return Arrays.compare(has, first) >= 0;
+    }
+
+    /** Warns of settings with which a crash of the server's machine loses what was promised. */
+    static void checkDurability(Connection connection) throws SQLException {
+        if (Sql.number(connection, "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit") != 1) {
+            LOG.warn("The database acknowledges prepared branches and commits before they are on the disk:"
+                    + " set innodb_flush_log_at_trx_commit=1");
+        }
+        if (Sql.number(connection, "SELECT @@GLOBAL.log_bin") != 0
+                && Sql.number(connection, "SELECT @@GLOBAL.sync_binlog") != 1) {
+            LOG.warn("The database writes its binary log behind its commits, so that a crash may undo some:"
+                    + " set sync_binlog=1");
+        }
+    }
+
+    static long wholeSeconds(Duration duration) {
+        return Math.max(1, duration.plusMillis(999).toSeconds());
+    }
+
+    @Override
+    public final boolean isDuplicateKey(SQLException failure) {
+        return failure.getErrorCode() == DUPLICATE_KEY;
+    }
+
+    @Override
+    public final boolean isLockTimeout(SQLException failure) {
+        return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == DEADLOCK;
+    }
+
+    /** INNODB_TRX knows, but ten times a second only; a statement that commits implicitly is refused in a branch. */
+    @Override
+    public final boolean knowsUncommittedChanges() {
+        return false;
+    }
+
+    @Override
+    public final boolean hasUncommittedChanges(Connection connection) {
+        return true;
+    }
+
+    /** The snapshot of a transaction is taken by its first query, not by an INSERT before that. */
+    @Override
+    public final boolean seesLatest(int isolation) {
+        return isolation <= Connection.TRANSACTION_REPEATABLE_READ;
+    }
+}

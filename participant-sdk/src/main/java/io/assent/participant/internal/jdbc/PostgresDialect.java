@@ -1,0 +1,92 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Set;
+
+/** PostgreSQL. An error inside a branch ends it there, unless it is rolled back to a savepoint. */
+final class PostgresDialect implements Dialect {
+
+    private static final int FIRST_VERSION = 13;
+
+    private static final String DUPLICATE_KEY = "23505";
+
+    /** No lock in time, deadlock, and a conflict that is as good as one under higher isolation levels. */
+    private static final Set<String> LOCK_TIMEOUTS = Set.of("55P03", "40P01", "40001");
+
+    /** Whether commits are acknowledged before they are durable, unless a transaction wants it otherwise. */
+    private volatile boolean acknowledgesEarly;
+
+    @Override
+    public String name() {
+        return "postgresql";
+    }
+
+    @Override
+    public String versions() {
+        return "PostgreSQL " + FIRST_VERSION + " and later";
+    }
+
+    @Override
+    public boolean isFor(DatabaseMetaData database) throws SQLException {
+        return "PostgreSQL".equals(database.getDatabaseProductName());
+    }
+
+    @Override
+    public void makeReady(Connection connection, int branches) throws SQLException {
+        Sql.requireVersion(connection, FIRST_VERSION, 0, this);
+        long preparable = Sql.number(connection, "SELECT current_setting('max_prepared_transactions')::int");
+        if (preparable < branches) {
+            throw new StartupRefusedException(
+                    "PostgreSQL allows " + preparable
+                            + " prepared transactions at once (max_prepared_transactions), and"
+                            + " this instance may need " + branches + ".",
+                    "Set max_prepared_transactions to at least " + branches
+                            + " for each instance of the service and restart the server, or set"
+                            + " assent.participant.connections to a smaller number.");
+        }
+        acknowledgesEarly =
+                "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
+    }
+
+    @Override
+    public Prepared prepared() {
+        return Prepared.FREE;
+    }
+
+    /** One round trip. When the INSERT fails, its transaction ends with the limit, and nothing can be put back. */
+    @Override
+    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+        Sql.execute(
+                connection,
+                (acknowledgesEarly ? "SET LOCAL synchronous_commit TO on; " : "") + "SET LOCAL lock_timeout = "
+                        + atMost.toMillis() + "; " + insert + "; SET LOCAL lock_timeout TO DEFAULT",
+                values);
+    }
+
+    @Override
+    public boolean isDuplicateKey(SQLException failure) {
+        return DUPLICATE_KEY.equals(failure.getSQLState());
+    }
+
+    @Override
+    public boolean isLockTimeout(SQLException failure) {
+        String state = failure.getSQLState();
+        return state != null && LOCK_TIMEOUTS.contains(state);
+    }
+
+    @Override
+    public boolean needsAutoCommitOff() {
+        return true;
+    }
+
+    /** A locking read counts as a change too: the server gives both a number of their own. */
+    @Override
+    public boolean hasUncommittedChanges(Connection connection) throws SQLException {
+        return Sql.number(connection, "SELECT (pg_current_xact_id_if_assigned() IS NOT NULL)::int") != 0;
+    }
+}

@@ -1,0 +1,107 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import javax.sql.DataSource;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.datasource.init.ScriptException;
+import org.springframework.jdbc.datasource.init.ScriptUtils;
+
+/** The tables of a participant in its own database. */
+public enum Schema {
+    /** They are created at start where they are missing. */
+    CREATE,
+    /** They must be there at start. */
+    VALIDATE,
+    /** Nobody looks at start: a tool creates them later. */
+    NONE;
+
+    private static final String FOLDER = "io/assent/participant/schema/";
+    private static final List<String> TABLES = List.of("assent_branch", "assent_known", "assent_meta");
+
+    /**
+     * Creates the tables, or checks them.
+     *
+     * @throws StartupRefusedException when they could not be created, or are not there
+     */
+    public void apply(DataSource dataSource, Dialect dialect) throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            switch (this) {
+                case CREATE -> create(connection, dialect);
+                case VALIDATE -> validate(connection, dialect);
+                case NONE -> {}
+            }
+        }
+    }
+
+    private static void create(Connection connection, Dialect dialect) throws SQLException {
+        // PostgreSQL refuses a table that another instance creates at this moment: once for each table at most.
+        for (int left = TABLES.size(); ; left--) {
+            try {
+                ScriptUtils.executeSqlScript(connection, new ClassPathResource(FOLDER + dialect.name() + ".sql"));
+                if (!connection.getAutoCommit()) {
+                    connection.commit();
+                }
+                return;
+            } catch (ScriptException e) {
+                if (isThere(connection)) {
+                    return; // Another instance was faster, or the tables are there and the user may not create any.
+                }
+                if (left == 0) {
+                    throw new StartupRefusedException(
+                            "The participant's tables could not be created: " + e.getMessage(),
+                            "Give the user the right to create tables, or create them by the script classpath:" + FOLDER
+                                    + dialect.name() + ".sql and set assent.participant.schema=validate.");
+                }
+            }
+        }
+    }
+
+    /** Whether the tables are there: a participant has used the database before, or a tool has made it ready for one. */
+    public static boolean isIn(DataSource dataSource) throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            boolean found = isThere(connection);
+            rollBack(connection);
+            return found;
+        }
+    }
+
+    private static boolean isThere(Connection connection) throws SQLException {
+        rollBack(connection);
+        try {
+            for (String table : TABLES) {
+                look(connection, table);
+            }
+            return true;
+        } catch (SQLException e) {
+            rollBack(connection);
+            return false;
+        }
+    }
+
+    private static void rollBack(Connection connection) throws SQLException {
+        if (!connection.getAutoCommit()) {
+            connection.rollback();
+        }
+    }
+
+    private static void look(Connection connection, String table) throws SQLException {
+        Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");
+    }
+
+    private static void validate(Connection connection, Dialect dialect) {
+        for (String table : TABLES) {
+            try {
+                look(connection, table);
+            } catch (SQLException e) {
+                throw new StartupRefusedException(
+                        "The participant's table " + table + " is missing or cannot be read (" + e.getMessage() + ").",
+                        "Run the script classpath:" + FOLDER + dialect.name()
+                                + ".sql, or set assent.participant.schema=create.");
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Statements on a connection whose transaction the caller controls; the values of their parameters are texts. */
+final class Sql {
+
+    private Sql() {}
+
+    /** The first column of at most so many rows; 0 for all. */
+    static List<String> column(Connection connection, int rows, String query, String... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(query)) {
+            statement.setMaxRows(rows);
+            try (ResultSet found = bind(statement, values).executeQuery()) {
+                List<String> column = new ArrayList<>();
+                while (found.next()) {
+                    column.add(found.getString(1));
+                }
+                return column;
+            }
+        }
+    }
+
+    /** The first column of the only row; nothing when there is none. */
+    static Optional<String> text(Connection connection, String query, String... values) throws SQLException {
+        return column(connection, 0, query, values).stream().findFirst();
+    }
+
+    /** The first column of the first row as a number; 0 when there is no row. */
+    static long number(Connection connection, String query) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(query)) {
+            return rows.next() ? rows.getLong(1) : 0;
+        }
+    }
+
+    static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    /** Runs a statement with parameters; returns how many rows it has changed. */
+    static int execute(Connection connection, String sql, String... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            bind(statement, values).execute();
+            return statement.getUpdateCount();
+        }
+    }
+
+    private static PreparedStatement bind(PreparedStatement statement, String... values) throws SQLException {
+        for (int i = 0; i < values.length; i++) {
+            statement.setString(i + 1, values[i]);
+        }
+        return statement;
+    }
+
+    /** Refuses a version before this one. */
+    static void requireVersion(Connection connection, int major, int minor, Dialect dialect) throws SQLException {
+        int hasMajor = connection.getMetaData().getDatabaseMajorVersion();
+        int hasMinor = connection.getMetaData().getDatabaseMinorVersion();
+        if (hasMajor < major || hasMajor == major && hasMinor < minor) {
+            throw new StartupRefusedException(
+                    "A branch is not safe in this database: it is of version " + hasMajor + "." + hasMinor + ".",
+                    "Use " + dialect.versions() + ".");
+        }
+    }
+}

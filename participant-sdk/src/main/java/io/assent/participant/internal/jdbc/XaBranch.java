@@ -1,0 +1,322 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.facts.Dialect.Prepared;
+import io.assent.participant.internal.jdbc.XaDatabase.XaCall;
+import io.assent.participant.spi.ResourceBranch;
+import io.assent.protocol.Member;
+import io.assent.protocol.participant.BranchEvent.FactsRead;
+import io.assent.protocol.participant.BranchEvent.Obstacle;
+import io.assent.protocol.participant.BranchEvent.PrepareResult;
+import io.assent.protocol.participant.BranchEvent.TombstoneResult;
+import io.assent.protocol.participant.Facts;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import javax.transaction.xa.XAException;
+import javax.transaction.xa.XAResource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.annotation.Isolation;
+
+/**
+ * One XA branch. It holds a session from its opening until it is decided, on engines that need that, or until it is
+ * prepared, on the others; whatever was prepared elsewhere, or before a restart, is ended on a spare session.
+ *
+ * <p>Where a prepared branch outlives its connection, a session on which something went wrong is closed before the facts
+ * are read: nothing can come of it any more, and another session can end the branch.
+ */
+final class XaBranch implements ResourceBranch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaBranch.class);
+
+    private final BranchXid xid;
+    private final XaDatabase database;
+    private @Nullable XaLease lease;
+    private boolean rowInserted;
+
+    /** Whether the session has been told that the work is over: H2 allows to say it twice, others do not. */
+    private boolean ended;
+
+    private @Nullable String objection;
+
+    XaBranch(BranchXid xid, XaDatabase database) {
+        this.xid = xid;
+        this.database = database;
+    }
+
+    @Override
+    public Optional<Obstacle> begin(Opening opening) {
+        Optional<Obstacle> closed = opening.open() ? open(opening) : Optional.empty();
+        if (closed.isPresent()) {
+            return closed;
+        }
+        boolean needsRow = opening.insertRow() || !database.dialect().knowsUncommittedChanges();
+        if (!needsRow || rowInserted) {
+            return Optional.empty();
+        }
+        Optional<Obstacle> obstacle = database.facts().insertInside(connection(), xid.transaction());
+        rowInserted = obstacle.isEmpty();
+        if (obstacle.isPresent() && opening.open()) {
+            rollBackLive();
+        }
+        return obstacle;
+    }
+
+    private Optional<Obstacle> open(Opening opening) {
+        XaLease opened;
+        try {
+            opened = database.pool().borrow(opening.until().left());
+        } catch (SQLException e) {
+            LOG.warn("No connection for a branch: transaction={} cause={}", xid.transaction(), e.getMessage());
+            return Optional.of(Obstacle.FAILED);
+        }
+        try {
+            if (opening.isolation() != Isolation.DEFAULT) {
+                opened.connection().setTransactionIsolation(opening.isolation().value());
+            }
+            opened.session().begin(xid);
+            lease = opened;
+            ended = false;
+            return Optional.empty();
+        } catch (SQLException | XAException e) {
+            opened.discard();
+            if (e instanceof XAException refusal && refusal.errorCode == XAException.XAER_DUPID) {
+                return Optional.of(Obstacle.KEY_HELD); // MariaDB knows that another session works in it.
+            }
+            LOG.warn("A branch could not be opened: transaction={}", xid.transaction(), e);
+            return Optional.of(Obstacle.FAILED);
+        }
+    }
+
+    @Override
+    public Connection connection() {
+        XaLease open = lease;
+        if (open == null) {
+            throw new IllegalStateException("The branch of " + xid.transaction() + " is not open");
+        }
+        return open.connection();
+    }
+
+    @Override
+    public boolean isIntact() {
+        try {
+            return !rowInserted || database.facts().isInside(connection(), xid.transaction());
+        } catch (SQLException e) {
+            LOG.info("A branch is taken for broken: transaction={} cause={}", xid.transaction(), e.getMessage());
+            return false;
+        }
+    }
+
+    @Override
+    public Optional<String> objection() {
+        return Optional.ofNullable(objection);
+    }
+
+    @Override
+    public PrepareResult prepare() {
+        objection = null;
+        XaLease open = lease;
+        if (open == null) {
+            return refuse("its connection is gone");
+        }
+        if (!rowInserted) {
+            return leaveReadOnly(open);
+        }
+        if (!isIntact()) {
+            return refuse("an error or a statement inside it has undone its work, or ended it");
+        }
+        try {
+            endWork(open, XAResource.TMSUCCESS);
+        } catch (XAException e) {
+            return refuse(words("XA end", e), e);
+        }
+        return prepare(open);
+    }
+
+    private PrepareResult prepare(XaLease open) {
+        try {
+            int answer = open.session().resource().prepare(xid);
+            if (answer != XAResource.XA_OK) {
+                refuse("XA prepare answered " + answer);
+                return PrepareResult.UNKNOWN; // It has written its row, so that it cannot be read-only.
+            }
+        } catch (XAException e) {
+            PrepareResult refused = refuse(words("XA prepare", e), e);
+            return saysRolledBack(e) ? refused : PrepareResult.UNKNOWN;
+        }
+        switch (database.dialect().prepared()) {
+            case LOST_WITH_CONNECTION -> open.session().promise();
+            case BOUND_TO_CONNECTION -> {}
+            case FREE -> release(open);
+        }
+        return PrepareResult.PREPARED;
+    }
+
+    /** A branch declared read-only has no row, so it could not prove a commit: it may not have written. */
+    private PrepareResult leaveReadOnly(XaLease open) {
+        try {
+            if (database.dialect().hasUncommittedChanges(open.connection())) {
+                return refuse("it wrote although every method in it was declared read-only");
+            }
+        } catch (SQLException e) {
+            return refuse("it could not be asked whether it wrote: " + e.getMessage(), e);
+        }
+        rollBackLive();
+        return PrepareResult.READ_ONLY;
+    }
+
+    private PrepareResult refuse(String why) {
+        return refuse(why, null);
+    }
+
+    private PrepareResult refuse(String why, @Nullable Exception cause) {
+        LOG.warn("A branch cannot be prepared: transaction={}: {}", xid.transaction(), why, cause);
+        objection = why;
+        return PrepareResult.FAILED;
+    }
+
+    private void endWork(XaLease open, int flag) throws XAException {
+        if (!ended) {
+            ended = true;
+            open.session().resource().end(xid, flag);
+        }
+    }
+
+    /** The words of the database say more than those of its driver. */
+    private static String words(String step, XAException e) {
+        String said = e.getCause() instanceof SQLException cause ? cause.getMessage() : e.getMessage();
+        return step + " failed with code " + e.errorCode + (said == null ? "" : ": " + said);
+    }
+
+    private static boolean saysRolledBack(XAException e) {
+        return e.errorCode >= XAException.XA_RBBASE && e.errorCode <= XAException.XA_RBEND;
+    }
+
+    @Override
+    public boolean commitPrepared() {
+        XaLease held = lease;
+        return held == null
+                ? database.endElsewhere(xid, spare -> spare.commit(xid, false))
+                : end(held, resource -> resource.commit(xid, false));
+    }
+
+    @Override
+    public boolean commitOnePhase() {
+        XaLease held = lease;
+        return held != null
+                && isIntact()
+                && end(held, resource -> {
+                    endWork(held, XAResource.TMSUCCESS);
+                    resource.commit(xid, true);
+                });
+    }
+
+    @Override
+    public void rollBackLive() {
+        XaLease held = lease;
+        if (held == null) {
+            return;
+        }
+        boolean rolledBack = end(held, resource -> {
+            try {
+                endWork(held, XAResource.TMFAIL);
+            } catch (XAException e) {
+                LOG.debug("A branch says that it is rolled back already: transaction={}", xid.transaction(), e);
+            }
+            resource.rollback(xid);
+        });
+        if (!rolledBack) {
+            discard(held);
+        }
+    }
+
+    @Override
+    public void rollBack() {
+        rollBackLive();
+        database.endElsewhere(xid, spare -> database.dialect().rollBackPrepared(spare, xid));
+    }
+
+    @Override
+    public TombstoneResult writeTombstone() {
+        return database.facts().writeTombstone(xid.transaction());
+    }
+
+    @Override
+    public boolean writeKnown(List<Member> members) {
+        return database.facts().writeKnown(xid.transaction(), members);
+    }
+
+    /**
+     * The facts are read while a session is held only after a prepare or commit on it that failed. Where closing it does no
+     * harm to a prepared branch, it is closed first. On H2 it is when they show nothing, so that nothing can still become
+     * of it, and they are read again.
+     */
+    @Override
+    public FactsRead readFacts() {
+        XaLease held = lease;
+        if (held == null) {
+            return readOnce();
+        }
+        if (database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
+            FactsRead read = readOnce();
+            boolean nothing = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
+            if (!nothing && held.session().isOpen()) {
+                return read;
+            }
+        }
+        discard(held);
+        return readOnce();
+    }
+
+    private FactsRead readOnce() {
+        try {
+            boolean prepared = database.isPrepared(xid.transaction());
+            Optional<List<Member>> known = xid.transaction().protocol().preCommits()
+                    ? database.facts().known(xid.transaction())
+                    : Optional.empty();
+            if (prepared) {
+                return facts(known.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, known);
+            }
+            Optional<FactStore.Row> row = database.facts().row(xid.transaction());
+            if (row.isPresent()) {
+                return facts(row.get() == FactStore.Row.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, known);
+            }
+            // Last, because the horizon is stored before the rows below it are deleted.
+            return facts(
+                    database.facts().isForgotten(xid.transaction()) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
+        } catch (SQLException | RuntimeException e) {
+            LOG.warn("The facts of a branch could not be read: transaction={}", xid.transaction(), e);
+            return FactsRead.of(Facts.UNREADABLE);
+        }
+    }
+
+    private static FactsRead facts(Facts facts, Optional<List<Member>> known) {
+        return new FactsRead(facts, null, null, known.orElse(List.of()));
+    }
+
+    /** Ends the branch on its own session; gives that back when the resource says that it did. */
+    private boolean end(XaLease held, XaCall call) {
+        try {
+            call.on(held.session().resource());
+        } catch (XAException e) {
+            LOG.warn("A branch could not be ended: transaction={} code={}", xid.transaction(), e.errorCode, e);
+            return false;
+        }
+        release(held);
+        return true;
+    }
+
+    private void release(XaLease held) {
+        lease = null;
+        rowInserted = false;
+        held.giveBack();
+    }
+
+    private void discard(XaLease held) {
+        lease = null;
+        rowInserted = false;
+        held.discard();
+    }
+}

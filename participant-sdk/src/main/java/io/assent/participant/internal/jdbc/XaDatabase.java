@@ -1,0 +1,202 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.Deadline;
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.facts.Dialect.Prepared;
+import io.assent.participant.spi.BranchResource;
+import io.assent.participant.spi.ResourceBranch;
+import io.assent.protocol.TransactionId;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import javax.transaction.xa.XAException;
+import javax.transaction.xa.XAResource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
+
+/** A database whose branches are XA branches, with its facts in itself. */
+public final class XaDatabase implements BranchResource {
+
+    /** How long a server may take to notice that the connection of a prepared branch is closed. */
+    private static final Duration DETACHING = Duration.ofSeconds(2);
+
+    private static final Duration PAUSE = Duration.ofMillis(20);
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaDatabase.class);
+
+    private final String participant;
+    private final XaPool pool;
+    private final FactStore facts;
+    private final Dialect dialect;
+
+    /** The database of this participant. */
+    public XaDatabase(String participant, XaPool pool, FactStore facts, Dialect dialect) {
+        this.participant = participant;
+        this.pool = pool;
+        this.facts = facts;
+        this.dialect = dialect;
+    }
+
+    /**
+     * Tries what would be needed after a crash, while somebody looks.
+     *
+     * @throws StartupRefusedException when prepared branches cannot be listed
+     */
+    public void requireRecovery() {
+        try {
+            prepared();
+        } catch (DataAccessException e) {
+            throw new StartupRefusedException(
+                    "The database does not tell which branches are prepared, so that none could be ended after a crash: "
+                            + e.getMostSpecificCause().getMessage() + ".",
+                    "See that the XA data source reaches the same database as the participant's data source, and that its"
+                            + " user may list prepared transactions.");
+        }
+    }
+
+    @Override
+    public String participant() {
+        return participant;
+    }
+
+    @Override
+    public boolean onePhase() {
+        return true;
+    }
+
+    @Override
+    public int capacity() {
+        return pool.branches();
+    }
+
+    @Override
+    public ResourceBranch branch(TransactionId transaction) {
+        return new XaBranch(new BranchXid(transaction, participant), this);
+    }
+
+    @Override
+    public Set<TransactionId> prepared() {
+        return prepared(transaction -> true);
+    }
+
+    /** Whether this branch is listed as prepared; looks at the row of no other one. */
+    boolean isPrepared(TransactionId transaction) {
+        return !prepared(transaction::equals).isEmpty();
+    }
+
+    private Set<TransactionId> prepared(Predicate<TransactionId> wanted) {
+        try {
+            XaLease spare = pool.borrowSpare();
+            try {
+                return prepared(spare.session().resource(), wanted);
+            } finally {
+                spare.giveBack();
+            }
+        } catch (SQLException | XAException e) {
+            throw new DataAccessResourceFailureException("The prepared branches could not be listed", e);
+        }
+    }
+
+    private Set<TransactionId> prepared(XAResource resource, Predicate<TransactionId> wanted)
+            throws SQLException, XAException {
+        try {
+            return dialect
+                    .listPrepared(
+                            resource,
+                            xid -> BranchXid.transactionOf(xid, participant)
+                                    .filter(wanted)
+                                    .isPresent(),
+                            xid -> facts.row(TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                                    .isPresent())
+                    .stream()
+                    .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                    .collect(Collectors.toSet());
+        } catch (RuntimeException e) {
+            // H2 fails so when some other program has prepared a transaction under a name that is not an XID.
+            XAException failure = new XAException(XAException.XAER_RMERR);
+            failure.initCause(e);
+            throw failure;
+        }
+    }
+
+    /** A call that ends a prepared branch. */
+    @FunctionalInterface
+    interface XaCall {
+        void on(XAResource resource) throws XAException;
+    }
+
+    /**
+     * Ends a prepared branch on a session that did not prepare it. As long as the server has not noticed that the one
+     * which did is closed, it may say that there is no such branch and list it all the same: then this tries again.
+     *
+     * @return whether the database said that it did
+     */
+    boolean endElsewhere(BranchXid xid, XaCall call) {
+        Deadline patience = Deadline.in(DETACHING);
+        Ending ending = tryOnSpare(xid, call);
+        while (ending == Ending.UNKNOWN_BRANCH
+                && dialect.prepared() == Prepared.BOUND_TO_CONNECTION
+                && !patience.isOver()
+                && isPrepared(xid.transaction())) {
+            LockSupport.parkNanos(PAUSE.toNanos());
+            ending = tryOnSpare(xid, call);
+        }
+        return ending == Ending.DONE;
+    }
+
+    private enum Ending {
+        DONE,
+        UNKNOWN_BRANCH,
+        FAILED
+    }
+
+    private Ending tryOnSpare(BranchXid xid, XaCall call) {
+        try {
+            XaLease spare = pool.borrowSpare();
+            try {
+                call.on(spare.session().resource());
+                spare.giveBack();
+                return Ending.DONE;
+            } catch (XAException | RuntimeException e) {
+                if (e instanceof XAException refusal && refusal.errorCode == XAException.XAER_NOTA) {
+                    spare.giveBack();
+                    LOG.debug("No such prepared branch: transaction={}", xid.transaction(), e);
+                    return Ending.UNKNOWN_BRANCH;
+                }
+                spare.discard();
+                LOG.warn("A prepared branch could not be ended: transaction={}", xid.transaction(), e);
+            }
+        } catch (SQLException e) {
+            LOG.warn("No connection to end a prepared branch: transaction={}", xid.transaction(), e);
+        }
+        return Ending.FAILED;
+    }
+
+    @Override
+    public void forget(String horizon) {
+        try {
+            int rows = facts.forget(horizon);
+            LOG.debug("Rows of forgotten branches deleted: horizon={} rows={}", horizon, rows);
+        } catch (SQLException e) {
+            throw new DataAccessResourceFailureException("Rows of forgotten branches could not be deleted", e);
+        }
+    }
+
+    XaPool pool() {
+        return pool;
+    }
+
+    FactStore facts() {
+        return facts;
+    }
+
+    Dialect dialect() {
+        return dialect;
+    }
+}

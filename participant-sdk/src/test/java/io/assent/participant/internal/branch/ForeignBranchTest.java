@@ -1,0 +1,75 @@
+package io.assent.participant.internal.branch;
+
+import static io.assent.participant.internal.branch.RecoveryEndTest.stub;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorUnavailableException;
+import io.assent.participant.spi.BranchResource;
+import io.assent.participant.spi.Ledger;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.participant.Notice;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** What the database lists as prepared, and no coordinator that the participant knows has begun: a lost or edited ledger. */
+@ExtendWith(OutputCaptureExtension.class)
+class ForeignBranchTest {
+
+    private final TransactionId transaction = TransactionId.parse("0".repeat(TransactionId.TEXT_LENGTH));
+    private final AtomicInteger listings = new AtomicInteger();
+
+    @Test
+    void nobodyEndsItAndAnOperatorIsToldSoOnce(CapturedOutput output) {
+        BranchResource resource = stub(BranchResource.class, "prepared", () -> {
+            listings.incrementAndGet();
+            return Set.of(transaction);
+        });
+        Ledger ledger = stub(Ledger.class, "", () -> false);
+        AtomicBoolean away = new AtomicBoolean(true);
+        CoordinatorClient coordinators = stub(CoordinatorClient.class, "", () -> {
+            if (away.get()) {
+                throw new CoordinatorUnavailableException("nobody answers", null);
+            }
+            return new ClusterView(List.of(), List.of(), "accept");
+        });
+        NoticeCounters notices = new NoticeCounters("bank-a");
+        Branches branches =
+                new Branches(resource, ledger, notices, Peers.NONE, Duration.ofSeconds(2), Duration.ofSeconds(30));
+        BranchRecovery recovery = new BranchRecovery(
+                branches,
+                new HorizonTracker(branches, resource, ledger),
+                new Incarnations(ledger, coordinators),
+                coordinators,
+                notices,
+                Duration.ofMillis(1));
+        recovery.start();
+        try {
+            await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > 5);
+            assertThat(notices.count(Notice.FOREIGN_IN_DOUBT))
+                    .as("told while nobody says whose it is")
+                    .isZero();
+            away.set(false);
+            int before = listings.get();
+            await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > before + 5);
+        } finally {
+            recovery.stop();
+        }
+
+        assertThat(branches.all()).isEmpty();
+        assertThat(notices.count(Notice.FOREIGN_IN_DOUBT)).isEqualTo(1);
+        assertThat(output.getAll().lines().filter(line -> line.contains("transaction=" + transaction)))
+                .singleElement()
+                .asString()
+                .contains("An operator must look", "participant=bank-a", "keeps its locks", "assent.coordinators");
+    }
+}

@@ -1,0 +1,65 @@
+package io.assent.participant.internal.branch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.protocol.TransactionId;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** What balancers and orchestrators hear of a service whose coordinators are away. */
+class HealthOfBankTest {
+
+    @RegisterExtension
+    static final RunningBank RUNNING = new RunningBank(
+            61,
+            "management.endpoints.web.exposure.include=health",
+            "management.endpoint.health.show-details=always",
+            "management.endpoint.health.group.transfers.include=assent",
+            "management.endpoint.health.group.transfers.status.http-mapping.unknown=503");
+
+    private final FakeCoordinator coordinator = RUNNING.coordinator();
+    private final Bank bank = RUNNING.bank();
+
+    private HttpResponse<String> ask(String path) {
+        return coordinator.exchange(
+                HttpRequest.newBuilder(URI.create(bank.url() + path)).build());
+    }
+
+    private JsonNode healthy(String path) {
+        HttpResponse<String> answer = ask(path);
+        assertThat(answer.statusCode()).isEqualTo(200);
+        return FakeCoordinator.JSON.readTree(answer.body());
+    }
+
+    @Test
+    void theServiceStaysInServiceAndWhoWantsToKnowIsTold() {
+        TransactionId transaction = coordinator.transaction();
+        bank.call(
+                transaction,
+                () -> bank.work()
+                        .branch(() -> bank.accounts().insert(UUID.randomUUID().toString())),
+                "Assent-Prepare",
+                "now");
+        assertThat(bank.inDoubt()).isEqualTo(1);
+        coordinator.server().stop();
+
+        // The branch in doubt asks for its outcome, and so it is noticed.
+        await().until(() -> ask("/actuator/health/transfers").statusCode() == 503);
+
+        JsonNode health = healthy("/actuator/health");
+        assertThat(health.path("status").asString()).isEqualTo("UP");
+        JsonNode assent = health.path("components").path("assent");
+        assertThat(assent.path("status").asString()).isEqualTo("UNKNOWN");
+        assertThat(Duration.parse(assent.path("details").path("oldestInDoubt").asString()))
+                .isPositive();
+        assertThat(healthy("/actuator/health/readiness").toString()).doesNotContain("assent");
+        assertThat(healthy("/actuator/health/liveness").toString()).doesNotContain("assent");
+    }
+}

@@ -1,0 +1,72 @@
+package io.assent.participant.internal.branch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.protocol.TransactionId;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.web.servlet.MockMvc;
+import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
+
+/** A service's tests with mock requests stay as they are: no web server runs, and nothing says where it would listen. */
+@SpringBootTest(
+        classes = BankApplication.class,
+        properties = {
+            "assent.participant.id=bank-a",
+            "spring.datasource.url=jdbc:h2:mem:mock",
+            "spring.jpa.hibernate.ddl-auto=update",
+            "spring.autoconfigure.exclude=" + Bank.NO_SECURITY,
+            "spring.main.banner-mode=off",
+            "logging.level.root=warn"
+        })
+@AutoConfigureMockMvc
+class MockWebTest {
+
+    private static final FakeCoordinator COORDINATOR = new FakeCoordinator(161);
+
+    @Autowired
+    private MockMvc requests;
+
+    @Autowired
+    private BankApplication.Work work;
+
+    @Autowired
+    private BankApplication.Accounts accounts;
+
+    @DynamicPropertySource
+    static void settings(DynamicPropertyRegistry settings) {
+        settings.add("assent.coordinators", COORDINATOR::url);
+    }
+
+    @AfterAll
+    static void end() {
+        COORDINATOR.close();
+    }
+
+    @Test
+    void aTransactionalRequestAndADistributedMethodWorkWithoutAWebServer() throws Exception {
+        String branch = requests.perform(MockMvcRequestBuilders.post("/accounts/a")
+                        .header("Assent-Transaction", COORDINATOR.transaction().toString()))
+                .andReturn()
+                .getResponse()
+                .getHeader("Assent-Branch");
+        assertThat(branch).contains("bank-a");
+
+        TransactionId transaction = COORDINATOR.transaction();
+        COORDINATOR.begins(transaction);
+        COORDINATOR.answersCommits(transaction);
+        work.distributed(() -> work.required(() -> accounts.insert("b")));
+        assertThat(COORDINATOR
+                        .committed(transaction)
+                        .get("branches")
+                        .get(0)
+                        .get("vote")
+                        .asString())
+                .isEqualTo("YES");
+    }
+}

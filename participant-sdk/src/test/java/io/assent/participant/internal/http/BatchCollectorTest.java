@@ -1,0 +1,74 @@
+package io.assent.participant.internal.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.participant.internal.http.BatchCollector.Waiting;
+import io.assent.protocol.api.BatchRequest;
+import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.CommitRequest;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What becomes a batch. */
+class BatchCollectorTest {
+
+    private final BatchCollector queue = new BatchCollector();
+
+    private static Waiting begin() {
+        return new Waiting(
+                new BatchRequest.Item(null, null, new BeginRequest(null, null, null, null, null), null, null),
+                new CompletableFuture<>());
+    }
+
+    @Test
+    void whatHoldsLocksOvertakesWhatIsNew() {
+        Waiting commit = new Waiting(
+                new BatchRequest.Item("id", null, null, new CommitRequest(null, null, null), null),
+                new CompletableFuture<>());
+        for (int i = 0; i < 300; i++) {
+            queue.add(begin());
+        }
+        queue.add(commit);
+
+        assertThat(queue.next()).hasSize(256).startsWith(commit);
+        assertThat(queue.next()).hasSize(45);
+    }
+
+    @Test
+    void whatItsCallerHasGivenUpIsNotSent() {
+        Waiting kept = begin();
+        Waiting givenUp = begin();
+        queue.add(kept);
+        queue.add(givenUp);
+        queue.withdraw(givenUp);
+
+        assertThat(queue.next()).containsExactly(kept);
+    }
+
+    @Test
+    void thereIsOneSenderUntilItFindsNothing() {
+        assertThat(queue.add(begin())).isTrue();
+        assertThat(queue.next()).hasSize(1);
+        assertThat(queue.add(begin())).isFalse();
+        assertThat(queue.next()).hasSize(1);
+        assertThat(queue.next()).isEmpty();
+        assertThat(queue.add(begin())).isTrue();
+    }
+
+    @Test
+    @Timeout(60)
+    void whoIsLeftOfManyDoesNotWaitForThemAndThenAsksAlone() {
+        IntStream.range(0, 64).forEach(i -> queue.enter());
+        IntStream.range(0, 64).forEach(i -> queue.leave());
+        queue.arrivedAfter(Duration.ofDays(1).toNanos());
+
+        assertThat(queue.enter()).isTrue();
+        queue.add(begin());
+        assertThat(queue.next()).hasSize(1);
+        queue.leave();
+        assertThat(queue.enter()).isFalse();
+    }
+}

@@ -1,0 +1,188 @@
+package io.assent.participant.internal.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.protocol.Births;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.message.ReplyBatch;
+import jakarta.servlet.ServletException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.mock.web.MockHttpServletResponse;
+import org.springframework.mock.web.MockServletConfig;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** What the endpoint answers before a message is looked at. */
+class BranchEndpointTest {
+
+    private static final String NOTHING = "{\"messages\":[]}";
+    private static final int REQUESTS = 64;
+
+    private static MockHttpServletResponse post(
+            ParticipantMessages messages, @Nullable String secret, String body, @Nullable String authorization) {
+        BranchEndpoint endpoint = new BranchEndpoint(messages, new BearerSecret(secret), null, false);
+        return post(endpoint, body, authorization);
+    }
+
+    private static MockHttpServletResponse post(BranchEndpoint endpoint, String body, @Nullable String authorization) {
+        MockHttpServletRequest request = new MockHttpServletRequest("POST", "/assent/v1/branches");
+        request.setContent(body.getBytes(StandardCharsets.UTF_8));
+        if (authorization != null) {
+            request.addHeader("Authorization", authorization);
+        }
+        MockHttpServletResponse response = new MockHttpServletResponse();
+        try {
+            endpoint.init(new MockServletConfig());
+            endpoint.service(request, response);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (ServletException e) {
+            throw new IllegalStateException(e);
+        }
+        return response;
+    }
+
+    private static void assertProblem(MockHttpServletResponse response, ProblemType type) throws IOException {
+        assertThat(response.getStatus()).isEqualTo(type.status());
+        assertThat(response.getContentType()).isEqualTo("application/problem+json");
+        JsonNode problem = JsonMapper.shared().readTree(response.getContentAsString());
+        assertThat(problem.path("type").asString()).isEqualTo(type.urn());
+        assertThat(problem.path("detail").asString()).isNotBlank();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{", "{}", "[]", "{\"messages\":null}", "{\"messages\":7}"})
+    void whatIsNoBatchIsRefused(String body) throws Exception {
+        assertProblem(post(batch -> unexpected(), null, body, null), ProblemType.INVALID_REQUEST);
+    }
+
+    @Test
+    void theSecretIsDemandedBeforeTheBodyIsRead() throws Exception {
+        MockHttpServletResponse refused = post(batch -> unexpected(), "s".repeat(32), "{", "Bearer wrong");
+
+        assertProblem(refused, ProblemType.UNAUTHENTICATED);
+        assertThat(refused.getHeader("WWW-Authenticate")).isEqualTo("Bearer");
+        assertThat(post(batch -> new ReplyBatch(List.of()), "s".repeat(32), NOTHING, "Bearer " + "s".repeat(32))
+                        .getStatus())
+                .isEqualTo(200);
+    }
+
+    /** The secret is what all participants know: where signatures are required it lets peers ask, and nobody decide. */
+    @Test
+    void whereSignaturesAreRequiredTheSecretIsNotEnoughToDecide() throws Exception {
+        String secret = "s".repeat(32);
+        CoordinatorKeys keys = new CoordinatorKeys("bank-a", mock(CoordinatorClient.class));
+        String commit = "{\"messages\":[{\"type\":\"COMMIT\",\"transaction\":\"x\",\"branch\":\"bank-a\"}]}";
+        BranchEndpoint closed = new BranchEndpoint(batch -> unexpected(), new BearerSecret(secret), keys, false);
+        BranchEndpoint forPeers = new BranchEndpoint(batch -> unexpected(), new BearerSecret(secret), keys, true);
+
+        assertProblem(post(closed, commit, "Bearer " + secret), ProblemType.UNAUTHENTICATED);
+        assertProblem(post(forPeers, commit, "Bearer " + secret), ProblemType.FORBIDDEN);
+        assertProblem(post(forPeers, commit, null), ProblemType.UNAUTHENTICATED);
+    }
+
+    /** That a message names who asks does not make it a question. */
+    @ParameterizedTest
+    @ValueSource(strings = {"PREPARE", "PRE_COMMIT", "COMMIT", "COMMIT_ONE_PHASE", "ABORT"})
+    void aPeerDecidesNothing(String type) throws Exception {
+        assertProblem(asPeer("{\"messages\":[" + ofPeer(type) + "]}"), ProblemType.FORBIDDEN);
+    }
+
+    /** Below a horizon the rows are deleted that tell a commit from an abort. */
+    @Test
+    void aPeerMayAskAndMovesNoHorizon() throws Exception {
+        String horizons = "\"horizons\":[\"" + "v".repeat(40) + "\"]";
+
+        assertThat(asPeer("{\"messages\":[" + ofPeer("INQUIRE") + "],\"horizons\":[]}")
+                        .getStatus())
+                .isEqualTo(200);
+        assertProblem(asPeer("{\"messages\":[" + ofPeer("INQUIRE") + "]," + horizons + "}"), ProblemType.FORBIDDEN);
+        assertProblem(asPeer("{\"messages\":[]," + horizons + "}"), ProblemType.FORBIDDEN);
+    }
+
+    private static String ofPeer(String type) {
+        return "{\"type\":\"%s\",\"transaction\":\"%s\",\"branch\":\"bank-a\",\"from\":\"bank-b\"}"
+                .formatted(type, Births.born(1, 1, Protocol.THREE_PHASE));
+    }
+
+    /** With the secret, and without the signature that is required of coordinators. */
+    private static MockHttpServletResponse asPeer(String body) {
+        String secret = "s".repeat(32);
+        CoordinatorKeys keys = new CoordinatorKeys("bank-a", mock(CoordinatorClient.class));
+        return post(
+                new BranchEndpoint(batch -> new ReplyBatch(List.of()), new BearerSecret(secret), keys, true),
+                body,
+                "Bearer " + secret);
+    }
+
+    @Test
+    void requestsOverTheLimitsAreRefused() throws Exception {
+        String many = "{\"messages\":[" + String.join(",", Collections.nCopies(257, "{\"transaction\":\"x\"}")) + "]}";
+        String large = "{\"messages\":[],\"padding\":\"" + "x".repeat(512 * 1024) + "\"}";
+
+        assertProblem(post(batch -> unexpected(), null, many, null), ProblemType.TOO_LARGE);
+        assertProblem(post(batch -> unexpected(), null, large, null), ProblemType.TOO_LARGE);
+    }
+
+    @Test
+    void tooManyRequestsAtOnceAreRefusedUnprocessed() throws Exception {
+        CountDownLatch inside = new CountDownLatch(REQUESTS);
+        CountDownLatch release = new CountDownLatch(1);
+        BranchEndpoint endpoint = new BranchEndpoint(
+                batch -> {
+                    inside.countDown();
+                    await(release);
+                    return new ReplyBatch(List.of());
+                },
+                new BearerSecret(null),
+                null,
+                false);
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<MockHttpServletResponse>> served = IntStream.range(0, REQUESTS)
+                    .mapToObj(i -> threads.submit(() -> post(endpoint, NOTHING, null)))
+                    .toList();
+            await(inside);
+
+            MockHttpServletResponse refused = post(endpoint, NOTHING, null);
+
+            release.countDown();
+            assertProblem(refused, ProblemType.NOT_READY);
+            assertThat(refused.getHeader("Retry-After")).isEqualTo("1");
+            for (Future<MockHttpServletResponse> each : served) {
+                assertThat(each.get().getStatus()).isEqualTo(200);
+            }
+        }
+        assertThat(post(endpoint, NOTHING, null).getStatus()).isEqualTo(200);
+    }
+
+    private static ReplyBatch unexpected() {
+        throw new AssertionError("no message of a refused request is worked on");
+    }
+
+    private static void await(CountDownLatch latch) {
+        try {
+            latch.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+}

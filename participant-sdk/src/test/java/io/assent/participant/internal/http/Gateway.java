@@ -1,0 +1,104 @@
+package io.assent.participant.internal.http;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+
+/** A reverse proxy as there are many: it passes calls on, and of the headers of their answers what it is told to. */
+public final class Gateway implements AutoCloseable {
+
+    private static final Set<String> OWN = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+
+    static {
+        OWN.addAll(List.of("Host", "Connection", "Content-Length", "Transfer-Encoding", "Upgrade", "HTTP2-Settings"));
+    }
+
+    private final HttpClient http = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .followRedirects(HttpClient.Redirect.NEVER)
+            .build();
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final HttpServer server;
+    private final List<String> targets;
+    private final AtomicInteger calls = new AtomicInteger();
+
+    /** Whether headers of answers that it does not know are dropped. */
+    volatile boolean strict;
+
+    /** The status that it answers with by itself once the service has answered; 0: it passes the answer on. */
+    volatile int failure;
+
+    /** One that leads calls to these base URLs in turn. */
+    public Gateway(String... targets) {
+        this.targets = List.of(targets);
+        try {
+            server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        server.setExecutor(threads);
+        server.createContext("/", this::passOn);
+        server.start();
+    }
+
+    /** Where it listens. */
+    public String url() {
+        return "http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    private void passOn(HttpExchange call) throws IOException {
+        String target = targets.get(calls.getAndIncrement() % targets.size());
+        try (call) {
+            HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(target + call.getRequestURI()))
+                    .method(
+                            call.getRequestMethod(),
+                            HttpRequest.BodyPublishers.ofByteArray(
+                                    call.getRequestBody().readAllBytes()));
+            copy(call.getRequestHeaders(), request::header);
+            HttpResponse<byte[]> answer = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+            if (failure != 0) {
+                call.sendResponseHeaders(failure, -1);
+                return;
+            }
+            copy(answer.headers().map(), (name, value) -> {
+                if (!strict || !name.regionMatches(true, 0, "assent-", 0, 7)) {
+                    call.getResponseHeaders().add(name, value);
+                }
+            });
+            call.sendResponseHeaders(answer.statusCode(), answer.body().length == 0 ? -1 : answer.body().length);
+            call.getResponseBody().write(answer.body());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void copy(Map<String, List<String>> headers, BiConsumer<String, String> to) {
+        headers.forEach((name, values) -> {
+            if (!OWN.contains(name) && !name.startsWith(":")) {
+                values.forEach(value -> to.accept(name, value));
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        threads.close();
+        http.close();
+    }
+}

@@ -1,0 +1,175 @@
+package io.assent.participant.internal.http;
+
+import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.TransactionAbortedException;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ReasonView;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.http.HttpMethod;
+import org.springframework.mock.http.client.MockClientHttpRequest;
+import org.springframework.web.client.HttpClientErrorException;
+import org.springframework.web.client.RestClient;
+
+/** What an initiator tells the called services of the way that their answers take. */
+class ProvenPathTest extends InitiatorFixture {
+
+    private static final String ENDED = A + ";token=\"t\";calls=1, end";
+
+    private List<String> toldPaths() {
+        return bankA.calls().stream().map(call -> call.getHeader("Assent-Path")).toList();
+    }
+
+    private void transfer() {
+        template().execute(transaction -> call(bankA));
+    }
+
+    @Test
+    void pathIsProvenWhenATransactionHasCommittedWithItsAnswer() {
+        bankA.answersWithBranches(ENDED, A + ";token=\"t\";calls=2, end", ENDED);
+
+        template().execute(transaction -> call(bankA) + call(bankA));
+        transfer();
+
+        assertThat(toldPaths()).containsExactly("unproven", "unproven", "proven");
+    }
+
+    @Test
+    void abortedTransactionProvesNothing() {
+        bankA.answersWithBranches(ENDED);
+
+        assertThatThrownBy(() -> template().execute(transaction -> {
+                    call(bankA);
+                    throw new IllegalStateException("changed its mind");
+                }))
+                .hasMessage("changed its mind");
+        transfer();
+
+        assertThat(toldPaths()).containsExactly("unproven", "unproven");
+    }
+
+    @Test
+    void serviceThatDoesNotEndTheListProvesNothing() {
+        bankA.answersWithBranches(A + ";token=\"t\";calls=1");
+
+        transfer();
+        transfer();
+
+        assertThat(toldPaths()).containsExactly("unproven", "unproven");
+    }
+
+    @Test
+    void answerOfAnOlderServiceOnAProvenPathCountsAndEndsTheProof() {
+        bankA.answersWithBranches(ENDED, A + ";token=\"t\";calls=1", ENDED);
+
+        transfer();
+        transfer();
+        transfer();
+
+        assertThat(toldPaths()).containsExactly("unproven", "proven", "unproven");
+        assertThat(coordinator.commitBody().path("branches")).hasSize(1);
+    }
+
+    @Test
+    void successWithoutTheFieldOnAProvenPathAborts() {
+        bankA.answers(StubService.ok(ENDED), aResponse().withStatus(204), StubService.ok(ENDED));
+
+        transfer();
+        assertThatThrownBy(this::transfer)
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("came without the header Assent-Branch");
+        transfer();
+        transfer();
+
+        assertThat(toldPaths()).containsExactly("unproven", "proven", "unproven", "unproven");
+    }
+
+    @Test
+    void errorWithoutTheFieldLeavesTheTransactionAndTheProofAlone() {
+        bankA.answers(StubService.ok(ENDED), aResponse().withStatus(401), StubService.ok(ENDED));
+        transfer();
+
+        template().execute(transaction -> {
+            assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.Unauthorized.class);
+            return call(bankA);
+        });
+
+        assertThat(toldPaths()).containsExactly("unproven", "proven", "proven");
+    }
+
+    @Test
+    void listThatNamesNobodyIsAnAnswer() {
+        bankA.answersWithBranches("end");
+
+        transfer();
+        transfer();
+
+        assertThat(toldPaths()).containsExactly("unproven", "proven");
+        assertThat(coordinator.commitBody().path("branches")).isEmpty();
+    }
+
+    @Test
+    void callThatExecutedTwiceIsExplained() {
+        bankA.answersWithBranches(A + ";token=\"t\";calls=2, end");
+        coordinator.onCommit(StubCoordinator.problem(
+                ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-a", "other work"), null));
+
+        assertThatThrownBy(this::transfer)
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("other work. bank-a executed 2 calls, and the answers of 1 were seen");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/accounts/17/debit, , POST http://bank/accounts/*/debit",
+        "/v2/accounts/3f2b-77/debit, , POST http://bank/v2/accounts/*/debit",
+        "/accounts/alice/debit, , POST http://bank/accounts/alice/debit",
+        "/accounts/alice/debit, /accounts/{id}/debit?dry={dry}, POST http://bank/accounts/*/debit",
+        "/base/accounts/alice/debit, accounts/{id}/debit, POST http://bank/base/accounts/*/debit",
+        "/accounts, http://{host}/accounts, POST http://bank/accounts",
+        "'', , POST http://bank"
+    })
+    void pathsAreOneWhereOnlyTheirVariablesDiffer(String path, String template, String name) {
+        MockClientHttpRequest request = new MockClientHttpRequest(HttpMethod.POST, "http://bank" + path);
+        if (template != null) {
+            request.getAttributes().put(RestClient.class.getName() + ".uriTemplate", template);
+        }
+
+        assertThat(CallPath.of(request)).isEqualTo(name);
+    }
+
+    @Test
+    void templateOfTheClientIsUsed() {
+        bankA.answersWithBranches(ENDED);
+
+        for (String account : List.of("alice", "bob")) {
+            template()
+                    .execute(transaction -> http.post()
+                            .uri(bankA.url() + "/accounts/{id}", account)
+                            .retrieve()
+                            .body(String.class));
+        }
+
+        assertThat(toldPaths()).containsExactly("unproven", "proven");
+    }
+
+    @Test
+    void pathsAreForgottenUnusedAndBeyondTheLimit() {
+        ProvenPaths forgetful = new ProvenPaths(Duration.ZERO);
+        forgetful.add("a");
+        assertThat(forgetful.contains("a")).isFalse();
+
+        ProvenPaths paths = new ProvenPaths();
+        for (int i = 0; i <= ProvenPaths.LIMIT; i++) {
+            paths.add("path " + i);
+        }
+        assertThat(paths.contains("path 0")).isFalse();
+        assertThat(paths.contains("path 1")).isTrue();
+    }
+}

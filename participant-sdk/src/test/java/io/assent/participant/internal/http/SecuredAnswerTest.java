@@ -1,0 +1,207 @@
+package io.assent.participant.internal.http;
+
+import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
+import static io.assent.participant.internal.http.StubCoordinator.problem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.tomakehurst.wiremock.client.WireMock;
+import com.github.tomakehurst.wiremock.http.Fault;
+import io.assent.participant.BranchMember;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.ProblemType;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.JsonNode;
+
+/** No commit can miss the branches of an answer that may get lost, or lose its header, on the way to the initiator. */
+class SecuredAnswerTest extends MiddleServiceFixture {
+
+    private static final String[] PROVEN = {"Assent-Path", "proven"};
+
+    private static List<String> enlisted() {
+        return COORDINATOR.enlisted().stream()
+                .map(body -> body.path("participant").asString())
+                .sorted()
+                .toList();
+    }
+
+    private static String field(HttpResponse<?> answer) {
+        return String.join(", ", answer.headers().allValues("Assent-Branch"));
+    }
+
+    private static void answer(HttpServletResponse response, int status) {
+        response.setStatus(status);
+    }
+
+    @Test
+    void withoutAProvenPathTheOwnBranchAndThoseBehindAreEnlistedBeforeTheAnswer() throws Exception {
+        behaviour.work = response -> current().reportOwn(OWN);
+
+        HttpResponse<String> answer = inTransaction("/behind");
+
+        assertThat(enlisted()).containsExactly("bank-b", "middle");
+        JsonNode own = COORDINATOR.enlisted().stream()
+                .filter(body -> body.path("participant").asString().equals("middle"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(own.path("token").asString()).isEqualTo("m1");
+        assertThat(own.path("calls").asInt(-1)).as("answers that were seen, L8").isZero();
+        assertThat(field(answer))
+                .as("a caller that does not know it")
+                .doesNotContain("end,")
+                .doesNotEndWith("end");
+    }
+
+    @Test
+    void provenPathCostsNoRequest() throws Exception {
+        behaviour.work = response -> current().reportOwn(OWN);
+
+        HttpResponse<String> answer = inTransaction("/behind", PROVEN);
+
+        assertThat(asked()).isEmpty();
+        assertThat(members(answer)).extracting(BranchMember::participant).containsExactlyInAnyOrder("bank-b", "middle");
+        assertThat(field(answer)).endsWith(", end");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"proven", "unproven"})
+    void whoTellsOfThePathAlwaysGetsTheField(String path) throws Exception {
+        behaviour.work = response -> {};
+
+        assertThat(field(inTransaction("/work", "Assent-Path", path))).isEqualTo("end");
+        assertThat(asked()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {303, 422, 503})
+    void answerThatIsNoSuccessIsSecuredOnAProvenPathToo(int status) throws Exception {
+        behaviour.work = response -> {
+            current().reportOwn(OWN);
+            answer(response, status);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work", PROVEN);
+
+        assertThat(answer.statusCode()).isEqualTo(status);
+        assertThat(enlisted()).containsExactly("middle");
+    }
+
+    @Test
+    void redirectOfTheContainerIsSecuredToo() throws Exception {
+        behaviour.work = response -> {
+            current().reportOwn(OWN);
+            try {
+                response.sendRedirect("/elsewhere");
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        };
+
+        HttpResponse<String> answer = inTransaction("/work", PROVEN);
+
+        assertThat(answer.statusCode()).isEqualTo(302);
+        assertThat(members(answer)).containsExactly(OWN);
+        assertThat(asked()).containsExactly("branches");
+    }
+
+    @Test
+    void branchThatTheCallerCountsIsNotEnlistedAgain_L8() throws Exception {
+        behaviour.work = response -> current().reportOwn(OWN);
+
+        inTransaction("/work", "Assent-Branches", "\"middle\";token=\"m1\"");
+        assertThat(asked()).isEmpty();
+
+        inTransaction("/work", "Assent-Branches", "\"middle\";token=\"another\"");
+        assertThat(enlisted()).containsExactly("middle");
+    }
+
+    @Test
+    void branchThatRolledBackAbortsTheTransactionInTheNameOfAllThatAreKnown() throws Exception {
+        behaviour.work = response -> {
+            current().answered("http://behind", BranchField.read(List.of(B + ";calls=1")));
+            current().reportOwn(OWN.withVote(Vote.NO));
+            current().setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, "middle", "no money"));
+            throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work", PROVEN);
+
+        assertThat(answer.statusCode()).isEqualTo(422);
+        assertThat(asked()).containsExactly("abort");
+        assertThat(COORDINATOR.abortBody().path("message").asString()).isEqualTo("middle: no money");
+        assertThat(COORDINATOR.abortBody().path("branches")).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = ProblemType.class,
+            names = {"NOT_ACTIVE", "NOT_FOUND", "EXPIRED"})
+    void workForATransactionThatHasEndedIsRolledBackAndNoSuccess(ProblemType refusal) throws Exception {
+        assertNoSuccess(refusal, ProblemType.TRANSACTION_OVER);
+    }
+
+    @Test
+    void branchThatDoesNotSpeakTheProtocolIsRolledBackAndNoSuccess() throws Exception {
+        assertNoSuccess(ProblemType.UNSUPPORTED_PROTOCOL, ProblemType.UNSUPPORTED_PROTOCOL);
+    }
+
+    private void assertNoSuccess(ProblemType refusal, ProblemType told) throws Exception {
+        COORDINATOR.onEnlist(problem(refusal));
+        behaviour.work = response -> {
+            current().reportOwn(OWN);
+            response.setHeader("Location", "/elsewhere");
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(told.status());
+        assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
+        assertThat(answer.headers().firstValue("Location")).isEmpty();
+        assertThat(answer.body())
+                .startsWith("{")
+                .endsWith("}")
+                .contains(told.urn(), "do this next", "was rolled back", TRANSACTION.toString());
+        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+
+    @Test
+    void nobodyThereToEnlistItIsAnErrorToo() throws Exception {
+        COORDINATOR.onEnlist(WireMock.aResponse().withFault(Fault.EMPTY_RESPONSE));
+        behaviour.work = response -> current().reportOwn(OWN);
+
+        HttpResponse<String> answer =
+                post("/work", "", "Assent-Transaction", TRANSACTION.toString(), "Assent-Timeout", "PT0.3S");
+
+        assertThat(answer.statusCode()).isEqualTo(ProblemType.NOT_READY.status());
+        assertThat(answer.body())
+                .contains(ProblemType.NOT_READY.urn(), "middle", "No coordinator could enlist a branch in time");
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+
+    @Test
+    void errorOfTheServiceStaysAsItIsWhenNothingCanBeEnlisted() throws Exception {
+        COORDINATOR.onEnlist(problem(ProblemType.NOT_ACTIVE));
+        behaviour.work = response -> {
+            current().reportOwn(OWN);
+            answer(response, 418);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(418);
+        assertThat(answer.body()).isEqualTo("worked");
+        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+}

@@ -1,0 +1,118 @@
+package io.assent.participant.internal.http;
+
+import static io.assent.participant.internal.http.StubCoordinator.aborted;
+import static io.assent.participant.internal.http.StubCoordinator.json;
+import static io.assent.participant.internal.http.StubCoordinator.problem;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ReasonView;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.client.HttpServerErrorException;
+import org.springframework.web.client.RestClient;
+
+/** An initiator, a gateway and a service, with what each of them asks the coordinator for. */
+class ThroughAGatewayTest extends MiddleServiceFixture {
+
+    private final RestCoordinatorClient coordinators = InitiatorFixture.client(List.of(COORDINATOR.url()));
+    private final RestClient http = InitiatorFixture.http(coordinators);
+    private final DistributedTransactionTemplate template = new DistributedTransactionTemplate(
+            new DistributedTransactions(coordinators, LocalBranches.NONE, Duration.ofSeconds(20), "shop"));
+    private Gateway gateway;
+
+    @BeforeEach
+    void start() {
+        gateway = new Gateway("http://127.0.0.1:" + port());
+        behaviour.work = response -> current().reportOwn(OWN);
+    }
+
+    @AfterEach
+    void stop() {
+        gateway.close();
+    }
+
+    private void transfer() {
+        template.execute(transaction -> call());
+    }
+
+    private String call() {
+        return http.post().uri(gateway.url() + "/work").retrieve().body(String.class);
+    }
+
+    @Test
+    void gatewayThatPassesTheHeaderOnCostsOneRequestAndThenNone() {
+        transfer();
+        assertThat(asked()).containsExactly("begin", "branches", "commit");
+        COORDINATOR.server().resetRequests();
+
+        transfer();
+        transfer();
+
+        assertThat(asked()).containsExactly("begin", "commit", "begin", "commit");
+        assertThat(COORDINATOR.commitBody().path("branches")).hasSize(1);
+    }
+
+    @Test
+    void gatewayThatDropsTheHeaderCannotMakeACommitLeaveTheBranchOut() {
+        gateway.strict = true;
+        COORDINATOR.onCommit(
+                problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("BRANCH_MISMATCH", null, null), null));
+        COORDINATOR.onGet(json(200, aborted("middle")));
+
+        assertThatThrownBy(this::transfer)
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("middle worked in this transaction and its answer did not tell")
+                .hasMessageContaining("Assent-Branch")
+                .hasMessageContaining("Have gateways pass on response headers");
+
+        assertThat(asked()).containsExactly("begin", "branches", "commit");
+        assertThat(COORDINATOR.enlisted().getFirst().path("participant").asString())
+                .isEqualTo("middle");
+        assertThat(COORDINATOR.commitBody().path("branches")).isEmpty();
+    }
+
+    @Test
+    void gatewayThatBeginsToDropTheHeaderIsNoticedAtOnceAndNotTrustedAgain() {
+        transfer();
+        gateway.strict = true;
+        COORDINATOR.server().resetRequests();
+
+        assertThatThrownBy(this::transfer)
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("came without the header Assent-Branch");
+        assertThat(asked()).containsExactly("begin", "abort");
+
+        gateway.strict = false;
+        COORDINATOR.server().resetRequests();
+        transfer();
+        transfer();
+        assertThat(asked()).containsExactly("begin", "branches", "commit", "begin", "branches", "commit");
+    }
+
+    @Test
+    void errorOfTheGatewayItselfAbortsNothingByItself() {
+        transfer();
+        gateway.failure = 504;
+        COORDINATOR.server().resetRequests();
+
+        template.execute(transaction -> {
+            assertThatThrownBy(this::call)
+                    .isInstanceOfSatisfying(
+                            HttpServerErrorException.class,
+                            failed -> assertThat(failed.getStatusCode()).isEqualTo(HttpStatus.GATEWAY_TIMEOUT));
+            return "went on";
+        });
+
+        assertThat(asked()).containsExactly("begin", "commit");
+    }
+}

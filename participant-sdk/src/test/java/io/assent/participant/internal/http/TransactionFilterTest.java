@@ -1,0 +1,224 @@
+package io.assent.participant.internal.http;
+
+import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
+import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import com.github.tomakehurst.wiremock.http.Fault;
+import io.assent.participant.BranchMember;
+import io.assent.participant.LiveMember;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.ProblemType;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.http.HttpStatus;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.mock.web.MockHttpServletResponse;
+import org.springframework.web.server.ResponseStatusException;
+
+/** A service in the middle: what it answers about the branches that it and the services behind it touched. */
+class TransactionFilterTest extends MiddleServiceFixture {
+
+    @Test
+    void requestWithoutTransactionHasNoContextAndNoField() throws Exception {
+        behaviour.work = response -> assertThat(TransactionContext.current()).isNull();
+
+        HttpResponse<String> answer = post("/work", "");
+
+        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(answer.headers().firstValue("Assent-Branch")).isEmpty();
+    }
+
+    @Test
+    void requestThatTouchedNothingHasNoField() throws Exception {
+        behaviour.work = response -> {};
+
+        assertThat(inTransaction("/work").headers().firstValue("Assent-Branch")).isEmpty();
+        assertThat(asked()).doesNotContain("abort");
+    }
+
+    @Test
+    void headersBecomeTheContext() throws Exception {
+        behaviour.work = response -> {
+            assertThat(current().id()).isEqualTo(TRANSACTION);
+            assertThat(current().timeLeft()).isPositive().isLessThanOrEqualTo(Duration.ofSeconds(20));
+            assertThat(current().receivedCall()).hasValueSatisfying(call -> {
+                assertThat(call.prepareNow()).isTrue();
+                assertThat(call.live()).containsExactly(new LiveMember("middle", "m1", null));
+            });
+        };
+
+        HttpResponse<String> answer = post(
+                "/work",
+                "",
+                "Assent-Transaction",
+                TRANSACTION.toString(),
+                "Assent-Timeout",
+                "PT20S",
+                "Assent-Prepare",
+                "now",
+                "Assent-Branches",
+                "\"middle\";token=\"m1\"");
+
+        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+    }
+
+    @Test
+    void malformedTransactionIsNoId() throws Exception {
+        assertRefused(
+                post("/work", "", "Assent-Transaction", "nonsense"), ProblemType.MALFORMED_ID, "Assent-Transaction");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Assent-Timeout, 20", "Assent-Timeout, -PT1S", "Assent-Timeout, PT25H", "Assent-Branches, ("})
+    void malformedHeaderIsABadRequest(String header, String value) throws Exception {
+        HttpResponse<String> answer = post("/work", "", "Assent-Transaction", TRANSACTION.toString(), header, value);
+
+        assertRefused(answer, ProblemType.INVALID_REQUEST, header);
+    }
+
+    private static void assertRefused(HttpResponse<String> answer, ProblemType type, String header) {
+        assertThat(answer.statusCode()).isEqualTo(400);
+        assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
+        assertThat(answer.body()).contains(type.urn()).contains(header);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"client", "template"})
+    void membersOfTheServicesBehindArePassedOnWithTheAnswersSeen_L8(String kind) throws Exception {
+        BEHIND.answersWithBranches(B + ";token=\"b\";calls=3", B + ";token=\"b\";calls=4;vote=yes");
+        behaviour.work = response -> {
+            current().answered("http://elsewhere", BranchField.read(List.of(B + ";token=\"b\";calls=2;seen=2")));
+            current().reportOwn(OWN);
+        };
+
+        HttpResponse<String> answer =
+                post("/behind", kind, "Assent-Transaction", TRANSACTION.toString(), "Content-Type", "text/plain");
+
+        assertThat(BEHIND.calls().getLast().getHeader("Assent-Transaction")).isEqualTo(TRANSACTION.toString());
+        assertThat(members(answer))
+                .extracting(
+                        BranchMember::participant,
+                        BranchMember::seen,
+                        m -> m.member().calls())
+                .containsExactlyInAnyOrder(tuple("bank-b", 3, 3), tuple("middle", 1, 1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void errorAnswersNameTheBranchesToo(boolean handled) throws Exception {
+        behaviour.work = response -> {
+            current().reportOwn(OWN);
+            if (handled) {
+                throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
+            }
+            throw new IllegalStateException("a bug");
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(handled ? 422 : 500);
+        assertThat(members(answer)).containsExactly(OWN);
+    }
+
+    @Test
+    void whatIsToBeDoneBeforeTheAnswerIsDoneOnce() throws Exception {
+        int[] times = new int[1];
+        behaviour.work = response -> {
+            TransactionContext context = current();
+            context.reportOwn(OWN);
+            context.beforeAnswer(() -> {
+                times[0]++;
+                context.reportOwn(OWN.withVote(Vote.YES));
+            });
+        };
+
+        assertThat(members(inTransaction("/work"))).containsExactly(OWN.withVote(Vote.YES));
+        assertThat(times[0]).isEqualTo(1);
+    }
+
+    @Test
+    void lostAnswerBehindMakesTheOwnMemberVoteNo() throws Exception {
+        BEHIND.answers(aResponse().withFault(Fault.EMPTY_RESPONSE));
+        behaviour.work = response -> current().reportOwn(OWN);
+
+        HttpResponse<String> answer = inTransaction("/behind");
+
+        assertThat(answer.statusCode()).isEqualTo(500);
+        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+    }
+
+    @Test
+    void lostAnswerBehindAsksForAbortWhereNoMemberCanTell() throws Exception {
+        BEHIND.answers(aResponse().withFault(Fault.EMPTY_RESPONSE));
+        behaviour.work = response -> {};
+
+        HttpResponse<String> answer = inTransaction("/behind");
+
+        assertThat(answer.headers().firstValue("Assent-Branch")).isEmpty();
+        assertThat(asked()).contains("abort");
+    }
+
+    @Test
+    void listOverSixKilobytesIsA500WithTheOwnMemberVotingNo() throws Exception {
+        StringBuilder many = new StringBuilder(B + ";calls=1");
+        for (int i = 0; i < 120; i++) {
+            many.append(", \"bank-").append(i).append("\";endpoint=\"http://127.0.0.1:1/assent/v1/branches\";calls=1");
+        }
+        behaviour.work = response -> {
+            current().reportOwn(OWN);
+            current().answered("http://many", BranchField.read(List.of(many.toString())));
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(500);
+        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+    }
+
+    @Test
+    void workAfterTheAnswerIsUnderWayAborts() throws Exception {
+        behaviour.work = response -> {
+            try {
+                response.getOutputStream().write(new byte[100_000]);
+                response.flushBuffer();
+            } catch (IOException | UncheckedIOException e) {
+                throw new IllegalStateException(e);
+            }
+            current().reportOwn(OWN);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.headers().firstValue("Assent-Branch")).isEmpty();
+        assertThat(asked()).contains("abort");
+    }
+
+    @Test
+    void threadIsLeftWithoutATransactionWhateverBecomesOfTheAnswer() {
+        TransactionFilter filter = new TransactionFilter(
+                InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofSeconds(20), () -> LocalBranches.NONE);
+        MockHttpServletRequest request = new MockHttpServletRequest("POST", "/work");
+        request.addHeader("Assent-Transaction", TRANSACTION.toString());
+
+        assertThatThrownBy(() -> filter.doFilter(
+                        request,
+                        new MockHttpServletResponse(),
+                        (served, answer) -> current().beforeAnswer(() -> {
+                            throw new IllegalStateException("a bug");
+                        })))
+                .hasMessage("a bug");
+
+        assertThat(TransactionContext.current()).isNull();
+    }
+}

@@ -1,0 +1,61 @@
+package io.assent.participant.internal.http;
+
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.sun.net.httpserver.HttpServer;
+import io.assent.protocol.message.ReplyBatch;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** An answer is bounded in time and size, also when its head has come. */
+@Timeout(120)
+class WirePostTest {
+    private final CountDownLatch over = new CountDownLatch(1);
+    private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+
+    WirePostTest() throws IOException {}
+
+    @AfterEach
+    void stop() {
+        over.countDown();
+        server.stop(0);
+    }
+
+    /** Asks a server that begins its answer with so many bytes, and never ends it. */
+    private void ask(int bytes, Duration patience) throws IOException {
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write(new byte[bytes]);
+            exchange.getResponseBody().flush();
+            try {
+                over.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        server.start();
+        try (WirePost post = new WirePost(null, patience, patience)) {
+            post.send(URI.create("http://127.0.0.1:" + server.getAddress().getPort()), List.of(), ReplyBatch.class);
+        }
+    }
+
+    @Test
+    void anAnswerThatStallsIsGivenUp() {
+        assertThatIOException().isThrownBy(() -> ask(1, Duration.ofSeconds(2)));
+    }
+
+    @Test
+    void anAnswerThatIsTooLongIsNotReadToItsEnd() {
+        assertThatIOException()
+                .isThrownBy(() -> ask(200_000, Duration.ofHours(1)))
+                .withMessageContaining("more than");
+    }
+}

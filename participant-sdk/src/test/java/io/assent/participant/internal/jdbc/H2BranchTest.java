@@ -1,0 +1,11 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.server.DatabaseServer;
+
+class H2BranchTest extends BranchContract {
+
+    @Override
+    DatabaseServer server() {
+        return DatabaseServer.h2();
+    }
+}

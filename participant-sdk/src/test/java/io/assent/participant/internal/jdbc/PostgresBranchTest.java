@@ -1,0 +1,84 @@
+package io.assent.participant.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.participant.spi.ResourceBranch;
+import io.assent.protocol.SystemTest;
+import io.assent.protocol.participant.BranchEvent.PrepareResult;
+import io.assent.protocol.participant.Facts;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.junit.jupiter.api.Test;
+
+@SystemTest
+class PostgresBranchTest extends BranchContract {
+
+    @Override
+    DatabaseServer server() {
+        return DatabaseServer.postgres();
+    }
+
+    @Override
+    boolean outlivesErrors() {
+        return false;
+    }
+
+    private static String text(Connection connection, String query) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(query)) {
+            assertThat(rows.next()).isTrue();
+            return rows.getString(1);
+        }
+    }
+
+    @Test
+    void serverThatAllowsTooFewPreparedTransactionsIsRefusedAtStart() {
+        assertThatThrownBy(() -> new Engine(url(), 65))
+                .isInstanceOf(StartupRefusedException.class)
+                .hasMessageContaining("allows 64 prepared transactions")
+                .hasMessageContaining("max_prepared_transactions");
+    }
+
+    @Test
+    void whatCannotBePreparedIsNamed_P1() throws SQLException {
+        ResourceBranch branch = begun(transaction());
+        execute(branch.connection(), "CREATE TEMPORARY TABLE scratch (id INT)");
+        assertThat(branch.prepare()).isNotEqualTo(PrepareResult.PREPARED);
+        assertThat(branch.objection().orElse("")).contains("temporary");
+        assertThat(branch.readFacts().facts()).isEqualTo(Facts.NONE);
+    }
+
+    @Test
+    void fetchSizeCountsInABranch() throws SQLException {
+        ResourceBranch branch = begun(transaction());
+        try (Statement statement = branch.connection().createStatement()) {
+            statement.setFetchSize(10);
+            try (ResultSet rows = statement.executeQuery("SELECT * FROM generate_series(1, 1000)")) {
+                assertThat(rows.next()).isTrue();
+                assertThat(text(branch.connection(), "SELECT COUNT(*) FROM pg_cursors"))
+                        .as("the rest is still at the server")
+                        .isNotEqualTo("0");
+            }
+        }
+        assertThat(branch.commitOnePhase()).isTrue();
+    }
+
+    @Test
+    void branchIsDurableWhereTheServerAcknowledgesEarly_F2() throws SQLException {
+        String database = url().substring(url().lastIndexOf('/') + 1);
+        server().administer("ALTER DATABASE " + database + " SET synchronous_commit TO off");
+        try (Engine careful = new Engine(url())) {
+            ResourceBranch branch = careful.database().branch(transaction());
+            assertThat(branch.begin(writing())).isEmpty();
+            assertThat(text(branch.connection(), "SHOW synchronous_commit")).isEqualTo("on");
+            branch.rollBackLive();
+        } finally {
+            server().administer("ALTER DATABASE " + database + " RESET synchronous_commit");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.assent.participant.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** The tables of a participant whose first two instances start at the same moment. */
+@SystemTest
+class SchemaTest {
+
+    private final DataSource database = new DriverManagerDataSource(
+            DatabaseServer.postgres().newDatabase(), DatabaseServer.USER, DatabaseServer.PASSWORD);
+
+    /** PostgreSQL refuses a table that another session creates just now, IF NOT EXISTS or not. */
+    @Test
+    void anInstanceCreatesTheTablesThatTheOtherOneHasNotCreatedYet() throws Exception {
+        try (Connection other = database.getConnection();
+                Statement create = other.createStatement();
+                ExecutorService threads = Executors.newSingleThreadExecutor()) {
+            other.setAutoCommit(false);
+            create.execute("CREATE TABLE assent_branch (fact VARCHAR(1))");
+            Future<?> instance = threads.submit(() -> {
+                Schema.CREATE.apply(database, new PostgresDialect());
+                return null;
+            });
+            await().until(this::isSomebodyWaiting);
+            other.commit();
+            instance.get();
+        }
+        assertThat(Schema.isIn(database)).isTrue();
+    }
+
+    private boolean isSomebodyWaiting() throws SQLException {
+        try (Connection connection = database.getConnection()) {
+            return Sql.number(
+                            connection,
+                            "SELECT COUNT(*) FROM pg_stat_activity"
+                                    + " WHERE datname = current_database() AND wait_event_type = 'Lock'")
+                    == 1;
+        }
+    }
+}

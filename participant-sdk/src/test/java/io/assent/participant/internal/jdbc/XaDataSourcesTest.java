@@ -1,0 +1,93 @@
+package io.assent.participant.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import javax.sql.XAConnection;
+import org.junit.jupiter.api.Test;
+
+/** A connection for a branch is told the same as one of the application's pool: by URL, by properties, and who connects. */
+class XaDataSourcesTest {
+
+    private static String told(String url, String property, String value, String query) throws SQLException {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(url);
+            pool.setUsername(DatabaseServer.USER);
+            pool.setPassword(DatabaseServer.PASSWORD);
+            pool.addDataSourceProperty(property, value);
+            XAConnection opened = XaDataSources.like(pool, "bank").getXAConnection();
+            try (Connection connection = opened.getConnection();
+                    Statement statement = connection.createStatement();
+                    ResultSet rows = statement.executeQuery(query)) {
+                assertThat(rows.next()).isTrue();
+                return rows.getString(1);
+            } finally {
+                opened.close();
+            }
+        }
+    }
+
+    @Test
+    void onH2() throws SQLException {
+        assertThat(told(
+                        DatabaseServer.h2().newDatabase() + ";MODE=PostgreSQL",
+                        "DEFAULT_LOCK_TIMEOUT",
+                        "1234",
+                        "SELECT STRING_AGG(SETTING_VALUE, ' ' ORDER BY SETTING_NAME) FROM INFORMATION_SCHEMA.SETTINGS"
+                                + " WHERE SETTING_NAME IN ('MODE', 'DEFAULT_LOCK_TIMEOUT')"))
+                .isEqualTo("1234 PostgreSQL");
+    }
+
+    @Test
+    @SystemTest
+    void onPostgres() throws SQLException {
+        assertThat(told(
+                        DatabaseServer.postgres().newDatabase() + "?ApplicationName=the%20bank",
+                        "options",
+                        "-c statement_timeout=1234",
+                        "SELECT current_setting('application_name') || ' ' || current_setting('statement_timeout')"))
+                .isEqualTo("the bank 1234ms");
+    }
+
+    @Test
+    @SystemTest
+    void onMariaDb() throws SQLException {
+        assertThat(told(
+                        DatabaseServer.mariaDb().newDatabase()
+                                + "?connectionTimeZone=+05:00&forceConnectionTimeZoneToSession=true",
+                        "sessionVariables",
+                        "net_read_timeout=1234",
+                        "SELECT CONCAT(@@time_zone, ' ', @@net_read_timeout)"))
+                .isEqualTo("+05:00 1234");
+    }
+
+    @Test
+    @SystemTest
+    void onMariaDbByTheDriverOfMySql() throws SQLException {
+        assertThat(told(
+                        DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
+                                + "?connectionTimeZone=%2B05:00&forceConnectionTimeZoneToSession=true",
+                        "sessionVariables",
+                        "net_read_timeout=1234",
+                        "SELECT CONCAT(@@time_zone, ' ', @@net_read_timeout)"))
+                .isEqualTo("+05:00 1234");
+    }
+
+    @Test
+    @SystemTest
+    void onMariaDbByAUrlOfMySql() throws SQLException {
+        assertThat(told(
+                        DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
+                                + "?permitMysqlScheme",
+                        "sessionVariables",
+                        "net_read_timeout=1234",
+                        "SELECT @@net_read_timeout"))
+                .isEqualTo("1234");
+    }
+}
