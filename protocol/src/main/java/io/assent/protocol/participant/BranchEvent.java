@@ -102,8 +102,15 @@ public sealed interface BranchEvent {
      * {@link BranchAction.CommitPrepared} or {@link BranchAction.CommitOnePhase} ended.
      *
      * @param certain whether the resource said that it committed; no error is ever read as success (rule P4)
+     * @param why the resource's error message, or null
      */
-    record CommitEnded(boolean certain) implements BranchEvent {}
+    record CommitEnded(boolean certain, @Nullable String why) implements BranchEvent {
+
+        /** Creates the event for a commit about which the resource said nothing. */
+        public CommitEnded(boolean certain) {
+            this(certain, null);
+        }
+    }
 
     /**
      * {@link BranchAction.RollBackLive} or {@link BranchAction.RollBack} ended, well or badly: what it left behind shows

@@ -57,8 +57,7 @@ final class ParticipantRole {
 
             case BranchEvent.UnitEnded e -> unitEnded(e);
             case BranchEvent.PrepareEnded e -> prepareEnded(e, operationAt(Stage.PREPARING));
-            case BranchEvent.CommitEnded e ->
-                commitEnded(e.certain(), operationAt(Stage.COMMITTING, Stage.COMMITTING_ONE_PHASE));
+            case BranchEvent.CommitEnded e -> commitEnded(e, operationAt(Stage.COMMITTING, Stage.COMMITTING_ONE_PHASE));
             case BranchEvent.KnownWritten e -> knownWritten(e.durable(), operationAt(Stage.WRITING_KNOWN));
             case BranchEvent.RollbackEnded e -> rollbackEnded(operationAt(Stage.ROLLING_BACK));
             case BranchEvent.TombstoneEnded e -> tombstoneEnded(e.result(), operationAt(Stage.WRITING_TOMBSTONE));
@@ -259,12 +258,14 @@ final class ParticipantRole {
     }
 
     /** No error is read as success or failure: the facts tell (rule P4). */
-    private BranchStep commitEnded(boolean certain, PendingOperation operation) {
-        if (certain) {
+    private BranchStep commitEnded(BranchEvent.CommitEnded report, PendingOperation operation) {
+        if (report.certain()) {
             return settled(
                     new Committed(branch.condition() instanceof PreCommitted c ? c.members() : List.of()), operation);
         }
-        branch = operation.stage() == Stage.COMMITTING_ONE_PHASE ? branch.because(AbortTexts.NOT_COMMITTED) : branch;
+        branch = operation.stage() == Stage.COMMITTING_ONE_PHASE
+                ? branch.because(AbortTexts.explained(AbortTexts.NOT_COMMITTED, report.why()))
+                : branch;
         return branch.doubted(branch.work()).readFacts(operation, false);
     }
 
