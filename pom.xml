@@ -62,6 +62,8 @@
 
         <!-- Libraries that Spring Boot does not manage. -->
         <archunit.version>1.5.0</archunit.version>
+        <datasource-proxy.version>1.11.0</datasource-proxy.version>
+        <feign.version>13.6</feign.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <helm-java.version>0.0.21</helm-java.version>
         <jmh.version>1.37</jmh.version>
@@ -69,8 +71,11 @@
         <mybatis-spring.version>4.0.0</mybatis-spring.version>
         <ratis.version>3.3.0</ratis.version>
         <resilience4j.version>2.4.0</resilience4j.version>
+        <spring-cloud.version>5.0.4</spring-cloud.version>
+        <spring-retry.version>2.0.13</spring-retry.version>
         <springdoc.version>3.1.1</springdoc.version>
         <structured-fields.version>0.4</structured-fields.version>
+        <vavr.version>0.10.7</vavr.version>
         <wiremock.version>3.13.2</wiremock.version>
 
         <!-- Tools of the build. Error Prone stays at the last line that a compiler on 17 can still load. -->
@@ -101,7 +106,7 @@
         <test.timeoutSeconds>1800</test.timeoutSeconds>
 
         <!-- The default tier leaves out the tests marked @SystemTest. See the profiles "system" and "full". -->
-        <excludedGroups>system</excludedGroups>
+        <excludedGroups>system,mysql</excludedGroups>
 
         <classes.directory>classes</classes.directory>
     </properties>
@@ -129,13 +134,6 @@
                 <groupId>io.assent</groupId>
                 <artifactId>assent-participant-sdk</artifactId>
                 <version>${project.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>io.assent</groupId>
-                <artifactId>assent-participant-sdk</artifactId>
-                <version>${project.version}</version>
-                <type>test-jar</type>
-                <scope>test</scope>
             </dependency>
             <dependency>
                 <groupId>io.assent</groupId>
@@ -176,6 +174,46 @@
                 <groupId>io.github.resilience4j</groupId>
                 <artifactId>resilience4j-spring-boot4</artifactId>
                 <version>${resilience4j.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.github.openfeign</groupId>
+                <artifactId>feign-core</artifactId>
+                <version>${feign.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.github.openfeign</groupId>
+                <artifactId>feign-hc5</artifactId>
+                <version>${feign.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.github.openfeign</groupId>
+                <artifactId>feign-slf4j</artifactId>
+                <version>${feign.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.cloud</groupId>
+                <artifactId>spring-cloud-openfeign-core</artifactId>
+                <version>${spring-cloud.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.cloud</groupId>
+                <artifactId>spring-cloud-starter</artifactId>
+                <version>${spring-cloud.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.retry</groupId>
+                <artifactId>spring-retry</artifactId>
+                <version>${spring-retry.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>net.ttddyy</groupId>
+                <artifactId>datasource-proxy</artifactId>
+                <version>${datasource-proxy.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.vavr</groupId>
+                <artifactId>vavr</artifactId>
+                <version>${vavr.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.springdoc</groupId>

@@ -43,6 +43,25 @@ public interface CoordinatorClient {
     TransactionId begin(BeginRequest request, Deadline until);
 
     /**
+     * The result of a begin with an idempotency key.
+     *
+     * @param transaction the transaction that has the key
+     * @param created whether this request began it
+     */
+    record KeyedBegin(TransactionView transaction, boolean created) {}
+
+    /**
+     * Begins a transaction, unless one has been begun with this key before.
+     *
+     * @param key 1 to 128 visible ASCII characters
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
+     */
+    default KeyedBegin begin(BeginRequest request, String key, Deadline until) {
+        throw new UnsupportedOperationException(getClass().getName()
+                + " does not support idempotency keys. Implement or delegate begin(BeginRequest, String, Deadline).");
+    }
+
+    /**
      * Enlists a branch before it works.
      *
      * @throws CoordinatorUnavailableException when nobody answered in time

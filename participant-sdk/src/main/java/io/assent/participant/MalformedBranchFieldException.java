@@ -5,8 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** An {@code Assent-Branch} or {@code Assent-Branches} field cannot be understood. */
 public final class MalformedBranchFieldException extends IllegalArgumentException {
 
-    /** Creates an exception that describes what is wrong with the header. */
-    public MalformedBranchFieldException(String why, @Nullable Throwable cause) {
+    MalformedBranchFieldException(String why, @Nullable Throwable cause) {
         super("Not a list of branches: " + why, cause);
     }
 }

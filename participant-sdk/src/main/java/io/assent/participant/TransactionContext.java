@@ -14,11 +14,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
  * The transaction in which the current thread works: one that this service begins, or one that came with a request.
@@ -54,6 +56,9 @@ public final class TransactionContext {
     private final Set<String> working = new ConcurrentSkipListSet<>();
     private final Queue<Runnable> beforeAnswer = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
+    private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
+    private final Thread creator = Thread.currentThread();
+    private int callsInFlight;
     private volatile boolean deliberate;
     private volatile boolean ended;
 
@@ -123,12 +128,16 @@ public final class TransactionContext {
      * @throws IllegalTransactionStateException when the initiator's method has ended
      */
     public TransactionId id() {
+        requireNotEnded();
         TransactionId known = id;
+        return known != null ? known : beginOnce();
+    }
+
+    private void requireNotEnded() {
         if (ended) {
-            throw new IllegalTransactionStateException("The transaction " + (known == null ? "" : known + " ")
+            throw new IllegalTransactionStateException("The transaction " + (id == null ? "" : id + " ")
                     + "has ended for this thread: finish all work before the method that began it returns");
         }
-        return known != null ? known : beginOnce();
     }
 
     private TransactionId beginOnce() {
@@ -344,8 +353,62 @@ public final class TransactionContext {
         return member.vote() == Vote.NO ? member : member.withVote(null);
     }
 
-    /** Ends the context: {@link #id} and with it every further call in the transaction is refused from now on. */
-    public void end() {
-        ended = true;
+    /**
+     * Registers an outgoing call, which is in flight until the returned scope is closed.
+     *
+     * @throws IllegalTransactionStateException if the context has ended
+     */
+    public synchronized Scope beginCall() {
+        requireNotEnded();
+        callsInFlight++;
+        return this::endCall;
+    }
+
+    private synchronized void endCall() {
+        callsInFlight--;
+    }
+
+    /** Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. */
+    public synchronized void rejectCallsInFlight() {
+        if (callsInFlight > 0 && !repeatableCalls) {
+            setRollbackOnly(new AbortReason(
+                    AbortReason.Code.INITIATOR,
+                    null,
+                    "A call on another thread was still in flight when the method finished. Wait for every call"
+                            + " before returning, for example with join() or block()"));
+        }
+    }
+
+    /** Returns whether this thread created the context and has not ended it. */
+    public boolean isActiveOnThisThread() {
+        return !ended && creator == Thread.currentThread();
+    }
+
+    /**
+     * Registers callbacks for the completion of a transaction that this service initiates. They run on the initiating
+     * thread, and are lost if the process dies.
+     *
+     * @throws IllegalTransactionStateException if another service initiates the transaction, or it has ended
+     */
+    public void registerSynchronization(TransactionSynchronization synchronization) {
+        requireNotEnded();
+        if (!isInitiated()) {
+            throw new IllegalTransactionStateException("Another service decides this transaction. Register the callback"
+                    + " with TransactionSynchronizationManager in a method with @Branch.");
+        }
+        synchronizations.add(synchronization);
+    }
+
+    /** Returns the registered callbacks, in the order of their registration. */
+    public List<TransactionSynchronization> synchronizations() {
+        return List.copyOf(synchronizations);
+    }
+
+    /** Ends the context. {@link #id} and further calls are rejected, and a call in flight aborts the transaction. */
+    public synchronized void end() {
+        if (!ended) {
+            ended = true;
+            rejectCallsInFlight();
+        }
     }
 }

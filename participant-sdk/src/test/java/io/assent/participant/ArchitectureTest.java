@@ -48,15 +48,14 @@ class ArchitectureTest {
             ROOT,
             SPI,
             ADVICE,
-            JDBC,
             IDS,
             MESSAGE,
             API,
             ROLE);
 
     @ArchTest
-    static final ArchRule JDBC_KNOWS_NO_HTTP =
-            HouseRules.arrow(JDBC, "a resource does not depend on the transport", ROOT, SPI, DIALECT, IDS, ROLE);
+    static final ArchRule JDBC_KNOWS_NO_HTTP = HouseRules.arrow(
+            JDBC, "a resource does not depend on the transport", ROOT, SPI, DIALECT, ADVICE, BRANCH, IDS, ROLE);
 
     @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()

@@ -3,10 +3,11 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.internal.http.RetriesOutsideTransactions;
 import io.assent.protocol.api.Headers;
 import java.util.function.BiPredicate;
-import org.apache.hc.client5.http.classic.ExecChainHandler;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.DefaultHttpRequestRetryStrategy;
 import org.apache.hc.client5.http.impl.classic.HttpClientBuilder;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
+import org.apache.hc.core5.http.HttpRequest;
 import org.eclipse.jetty.client.HttpClient;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -14,6 +15,11 @@ import org.springframework.boot.http.client.HttpComponentsClientHttpRequestFacto
 import org.springframework.boot.http.client.JettyClientHttpRequestFactoryBuilder;
 import org.springframework.boot.http.client.ReactorClientHttpRequestFactoryBuilder;
 import org.springframework.boot.http.client.autoconfigure.ClientHttpRequestFactoryBuilderCustomizer;
+import org.springframework.boot.http.client.autoconfigure.reactive.ClientHttpConnectorBuilderCustomizer;
+import org.springframework.boot.http.client.reactive.HttpComponentsClientHttpConnectorBuilder;
+import org.springframework.boot.http.client.reactive.JettyClientHttpConnectorBuilder;
+import org.springframework.boot.http.client.reactive.ReactorClientHttpConnectorBuilder;
+import org.springframework.cloud.openfeign.clientconfig.HttpClient5FeignConfiguration.HttpClientBuilderCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
@@ -29,7 +35,10 @@ import reactor.netty.http.client.HttpClientResponse;
  */
 @AutoConfiguration
 @ConditionalOnClass(ClientHttpRequestFactoryBuilderCustomizer.class)
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class InitiatorHttpClientsAutoConfiguration {
+
+    private static final String WEB_CLIENT = "org.springframework.web.reactive.function.client.WebClient";
 
     /** Apache HttpClient 5, which Boot prefers where it is there; it repeats calls after 429 and 503, and after failures. */
     @Configuration(proxyBeanMethods = false)
@@ -40,21 +49,55 @@ public final class InitiatorHttpClientsAutoConfiguration {
         @Order(Ordered.HIGHEST_PRECEDENCE)
         ClientHttpRequestFactoryBuilderCustomizer<HttpComponentsClientHttpRequestFactoryBuilder>
                 assentCallsOnceByApache() {
-            return builder -> builder.withHttpClientCustomizer(http -> http.setRetryStrategy(
-                            new RetriesOutsideTransactions(DefaultHttpRequestRetryStrategy.INSTANCE))
-                    .addExecInterceptorFirst("assent-redirects", withoutRedirects()));
+            return builder -> builder.withHttpClientCustomizer(HttpComponents::sendOnce);
         }
 
-        private static ExecChainHandler withoutRedirects() {
-            return (request, scope, chain) -> {
-                if (request.containsHeader(Headers.TRANSACTION)) {
-                    RequestConfig present = scope.clientContext.getRequestConfigOrDefault();
-                    scope.clientContext.setRequestConfig(RequestConfig.copy(present)
-                            .setRedirectsEnabled(false)
-                            .build());
-                }
-                return chain.proceed(request, scope);
-            };
+        static void sendOnce(HttpClientBuilder http) {
+            http.setRetryStrategy(new RetriesOutsideTransactions(DefaultHttpRequestRetryStrategy.INSTANCE))
+                    .addExecInterceptorFirst("assent-redirects", (request, scope, chain) -> {
+                        disableRedirects(request, scope.clientContext);
+                        return chain.proceed(request, scope);
+                    });
+        }
+
+        static void disableRedirects(HttpRequest request, HttpClientContext context) {
+            if (request.containsHeader(Headers.TRANSACTION)) {
+                context.setRequestConfig(RequestConfig.copy(context.getRequestConfigOrDefault())
+                        .setRedirectsEnabled(false)
+                        .build());
+            }
+        }
+    }
+
+    /** Apache HttpClient 5 behind a {@code WebClient}. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(
+            value = HttpClientBuilder.class,
+            name = {"org.apache.hc.core5.reactive.ReactiveResponseConsumer", WEB_CLIENT})
+    static final class ReactiveHttpComponents {
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        ClientHttpConnectorBuilderCustomizer<HttpComponentsClientHttpConnectorBuilder>
+                assentReactiveCallsOnceByApache() {
+            return builder -> builder.withHttpClientCustomizer(http -> http.setRetryStrategy(
+                            new RetriesOutsideTransactions(DefaultHttpRequestRetryStrategy.INSTANCE))
+                    .addExecInterceptorFirst("assent-redirects", (request, entity, scope, chain, callback) -> {
+                        HttpComponents.disableRedirects(request, scope.clientContext);
+                        chain.proceed(request, entity, scope, callback);
+                    }));
+        }
+    }
+
+    /** Apache HttpClient 5 behind Spring Cloud OpenFeign. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({HttpClientBuilder.class, HttpClientBuilderCustomizer.class})
+    static final class FeignHttpComponents {
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        HttpClientBuilderCustomizer assentFeignCallsOnceByApache() {
+            return HttpComponents::sendOnce;
         }
     }
 
@@ -66,12 +109,39 @@ public final class InitiatorHttpClientsAutoConfiguration {
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
         ClientHttpRequestFactoryBuilderCustomizer<JettyClientHttpRequestFactoryBuilder> assentCallsOnceByJetty() {
-            return builder -> builder.withHttpClientCustomizer(http -> http.getRequestListeners()
-                    .addQueuedListener(request -> {
-                        if (request.getHeaders().contains(Headers.TRANSACTION)) {
-                            request.followRedirects(false);
-                        }
-                    }));
+            return builder -> builder.withHttpClientCustomizer(Jetty::withoutRedirects);
+        }
+
+        static void withoutRedirects(HttpClient http) {
+            http.getRequestListeners().addQueuedListener(request -> {
+                if (request.getHeaders().contains(Headers.TRANSACTION)) {
+                    request.followRedirects(false);
+                }
+            });
+        }
+    }
+
+    /** Jetty's client behind a {@code WebClient}. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(value = HttpClient.class, name = WEB_CLIENT)
+    static final class ReactiveJetty {
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        ClientHttpConnectorBuilderCustomizer<JettyClientHttpConnectorBuilder> assentReactiveCallsOnceByJetty() {
+            return builder -> builder.withHttpClientCustomizer(Jetty::withoutRedirects);
+        }
+    }
+
+    /** Reactor Netty's client behind a {@code WebClient}. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(value = reactor.netty.http.client.HttpClient.class, name = WEB_CLIENT)
+    static final class ReactiveReactor {
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        ClientHttpConnectorBuilderCustomizer<ReactorClientHttpConnectorBuilder> assentReactiveCallsOnceByReactor() {
+            return builder -> builder.withHttpClientCustomizer(Reactor::withoutRedirects);
         }
     }
 

@@ -15,12 +15,14 @@ import io.assent.participant.internal.branch.Incarnations;
 import io.assent.participant.internal.branch.MessageHandler;
 import io.assent.participant.internal.branch.NoticeCounters;
 import io.assent.participant.internal.branch.ObservedResource;
+import io.assent.participant.internal.branch.OrmSupport;
 import io.assent.participant.internal.branch.OwnBranches;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.branch.Peers;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.PeerClient;
+import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.spi.BranchResource;
 import io.assent.participant.spi.Ledger;
 import org.springframework.beans.factory.ObjectProvider;
@@ -44,6 +46,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 @ConditionalOnClass({DelegatingDataSource.class, HikariDataSource.class, ServerProperties.class})
 @EnableConfigurationProperties({ParticipantProperties.class, ServerProperties.class})
 @Import(DatabaseConfiguration.class)
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class ParticipantAutoConfiguration {
 
     @Bean
@@ -113,7 +116,10 @@ public final class ParticipantAutoConfiguration {
             ParticipantProperties properties, InitiatorProperties initiator, CoordinatorClient coordinators) {
         return properties.directVotes()
                 ? new AcceptorClient(
-                        initiator.security().forCoordinators(), whoGetsVotes(initiator.security()), coordinators::nodes)
+                        initiator.security().forCoordinators(),
+                        whoGetsVotes(initiator.security()),
+                        coordinators::nodes,
+                        properties.directVoteTimeout())
                 : DirectVotes.NONE;
     }
 
@@ -145,14 +151,18 @@ public final class ParticipantAutoConfiguration {
             UnitsOfWork units,
             Identity identity,
             Incarnations incarnations,
-            ParticipantDatabase database) {
-        return new BranchWork(branches, units, identity, incarnations, database.dataSource());
+            ParticipantDatabase database,
+            ParticipantDatabase.Opened tables) {
+        return new BranchWork(branches, units, identity, incarnations, database.dataSourceName(), tables.access());
     }
 
     @Bean
     LocalBranches assentOwnBranches(
-            BranchWork branchWork, UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager) {
-        return new OwnBranches(branchWork, units, manager);
+            BranchWork branchWork,
+            UnitsOfWork units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            ObjectProvider<OrmSupport> orm) {
+        return new OwnBranches(branchWork, units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
     }
 
     /** It may run before the start has come to its end; one that fails ends it too. */

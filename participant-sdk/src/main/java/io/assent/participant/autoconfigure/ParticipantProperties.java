@@ -26,6 +26,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     coordinator can be reached. Whoever answers decides over money, so all members must be trusted, and the secret set.
  * @param directVotes Whether votes in a PAXOS_COMMIT transaction also go straight to its acceptors, which are coordinators'
  *     nodes. Otherwise their leader passes them on, which takes one message delay more.
+ * @param directVoteTimeout How long an acceptor may take to accept a direct vote before the vote is also sent to the
+ *     remaining acceptors.
+ * @param databaseTimeout Time limit of each XA call and of the SDK's own statements. A statement of the application in a
+ *     branch may take until the transaction's deadline plus this limit.
+ * @param bypassWrappers Whether to start although branches would bypass a data source wrapper or a pool subclass that
+ *     the SDK cannot intercept. Enable it only if the wrapper selects no tenant, schema or role.
+ * @param checkUnsavedEntities Whether a transaction aborts if its initiating method modifies a JPA entity outside a
+ *     local transaction and never saves it.
  * @param drain How long a shutdown waits for branches to be decided.
  * @param lookup How a prepared branch asks for its outcome.
  */
@@ -40,6 +48,10 @@ public record ParticipantProperties(
         @DefaultValue("refuse") SecondLevelCache secondLevelCache,
         @DefaultValue("false") boolean peers,
         @DefaultValue("true") boolean directVotes,
+        @DefaultValue("500ms") Duration directVoteTimeout,
+        @DefaultValue("15s") Duration databaseTimeout,
+        @DefaultValue("false") boolean bypassWrappers,
+        @DefaultValue("true") boolean checkUnsavedEntities,
         @DefaultValue("10s") Duration drain,
         @DefaultValue Lookup lookup) {
 
@@ -65,6 +77,15 @@ public record ParticipantProperties(
         check("fallback-url", fallbackUrl);
         if (connections != null && connections < 1) {
             throw new IllegalArgumentException("assent.participant.connections must be 1 or more, not " + connections);
+        }
+        if (databaseTimeout.compareTo(Duration.ofSeconds(2)) < 0) {
+            throw new IllegalArgumentException(
+                    "assent.participant.database-timeout must be at least 2s, because the SDK"
+                            + " waits up to 1s for a lock. It is " + databaseTimeout);
+        }
+        if (directVoteTimeout.toMillis() < 1) {
+            throw new IllegalArgumentException(
+                    "assent.participant.direct-vote-timeout must be at least 1ms. It is " + directVoteTimeout);
         }
         if (drain.isNegative()) {
             throw new IllegalArgumentException("assent.participant.drain must not be negative: " + drain);

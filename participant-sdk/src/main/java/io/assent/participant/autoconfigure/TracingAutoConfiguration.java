@@ -10,6 +10,7 @@ import org.springframework.context.annotation.Bean;
 /** Has distributed transactions observed in an application that has a tracer, and in no other. */
 @AutoConfiguration
 @ConditionalOnClass(Tracer.class)
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class TracingAutoConfiguration {
 
     @Bean

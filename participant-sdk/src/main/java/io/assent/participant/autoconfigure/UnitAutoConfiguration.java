@@ -1,31 +1,31 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.Branch;
-import io.assent.participant.internal.branch.ApartInterceptor;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
 import io.assent.participant.internal.branch.BranchInterceptor;
 import io.assent.participant.internal.branch.BranchListener;
 import io.assent.participant.internal.branch.BranchWork;
-import io.assent.participant.internal.branch.DataSourceWatch;
+import io.assent.participant.internal.branch.LocalTransactionInterceptor;
+import io.assent.participant.internal.branch.OrmSupport;
+import io.assent.participant.internal.branch.TransactionalEvents;
 import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.jdbc.DataSourceWatch;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.support.ComposablePointcut;
-import org.springframework.aop.support.DefaultPointcutAdvisor;
-import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
-import org.springframework.core.Ordered;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -33,10 +33,8 @@ import org.springframework.util.function.SingletonSupplier;
  * stay outside of the distributed transaction is refused.
  */
 @AutoConfiguration
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class UnitAutoConfiguration {
-
-    /** Outside {@code @Transactional}, inside {@code @DistributedTransactional}. */
-    private static final int ADVICE_ORDER = Ordered.LOWEST_PRECEDENCE - 10;
 
     /** What only a participant has is looked for when it is first needed: these beans are made before all others. */
     @Bean
@@ -62,35 +60,42 @@ public final class UnitAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static Advisor assentBranchAdvisor(UnitsOfWork units, BeanFactory beans) {
-        DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(
-                new ComposablePointcut(new AnnotationMatchingPointcut(Branch.class, true))
-                        .union(new AnnotationMatchingPointcut(null, Branch.class, true)),
-                new BranchInterceptor(units, beans));
-        advisor.setOrder(ADVICE_ORDER);
-        return advisor;
+    static Advisor assentBranchAdvisor(UnitsOfWork units, ConfigurableBeanFactory beans, ApplicationContext context) {
+        return new TransactionalPositionAdvisor(
+                AnnotationPointcuts.BRANCH,
+                new BranchInterceptor(units, new SpringTransactions(context), orm(beans)),
+                beans);
     }
 
-    /** Before {@code @Transactional}, which would only be asked when it is too late. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static Advisor assentApartAdvisor(UnitsOfWork units, ObjectProvider<TransactionAttributeSource> attributes) {
-        DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(
-                new ApartInterceptor.Where(SingletonSupplier.of(() -> Optional.ofNullable(attributes.getIfUnique()))),
-                new ApartInterceptor(units));
-        advisor.setOrder(ADVICE_ORDER + 1);
-        return advisor;
+    static Advisor assentLocalTransactionAdvisor(
+            UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, ConfigurableBeanFactory beans) {
+        LocalTransactionInterceptor interceptor = new LocalTransactionInterceptor(units, manager, orm(beans));
+        return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
     }
 
-    /** Data sources are watched too: what needs no Spring transaction would stay outside of the distributed one. */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(DelegatingDataSource.class)
-    static final class DataSources {
+    private static Supplier<OrmSupport> orm(BeanFactory beans) {
+        return SingletonSupplier.of(
+                () -> beans.getBeanProvider(OrmSupport.class).getIfAvailable(() -> OrmSupport.NONE));
+    }
 
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static BeanPostProcessor assentDataSources(UnitsOfWork units) {
-            return new DataSourceWatch(units);
-        }
+    /** Statements that need no Spring transaction would otherwise stay outside the distributed one. */
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static DataSourceWatch assentDataSources(UnitsOfWork units) {
+        return new DataSourceWatch(units);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static TransactionalEvents assentTransactionalEvents(UnitsOfWork units) {
+        return new TransactionalEvents(units);
+    }
+
+    @Bean
+    @ConditionalOnProperty("assent.participant.id")
+    static ParticipantPrerequisites assentParticipantPrerequisites(ApplicationContext context) {
+        return new ParticipantPrerequisites(context);
     }
 }

@@ -16,6 +16,7 @@ public final class DistributedTransactionTemplate {
 
     private final DistributedTransactions transactions;
     private final TransactionSettings settings;
+    private final @Nullable IdempotencyKey key;
 
     /** What runs in the transaction. */
     @FunctionalInterface
@@ -35,10 +36,13 @@ public final class DistributedTransactionTemplate {
                         transactions.defaultTimeout(),
                         Propagation.REQUIRED,
                         false,
-                        failure -> true));
+                        failure -> true),
+                null);
     }
 
-    private DistributedTransactionTemplate(DistributedTransactions transactions, TransactionSettings settings) {
+    private DistributedTransactionTemplate(
+            DistributedTransactions transactions, TransactionSettings settings, @Nullable IdempotencyKey key) {
+        this.key = key;
         this.transactions = transactions;
         this.settings = settings;
     }
@@ -68,11 +72,33 @@ public final class DistributedTransactionTemplate {
         return with(settings.name(), settings.protocol(), settings.timeout(), settings.propagation(), true);
     }
 
+    /**
+     * Returns a template whose work commits at most once for this key. After a commit, {@link #execute} throws
+     * {@link io.assent.participant.TransactionAlreadyCommittedException} and {@link #executeWithoutResult} returns
+     * normally. After an abort, the work runs again in a new transaction.
+     *
+     * @param key the key, or null for none
+     */
+    public DistributedTransactionTemplate withIdempotencyKey(@Nullable String key) {
+        return withIdempotencyKey(key, null);
+    }
+
+    /**
+     * Returns a template like {@link #withIdempotencyKey(String)} that also rejects the key for another request.
+     *
+     * @param fingerprint a description of the request that is the same for every retry, or null
+     */
+    public DistributedTransactionTemplate withIdempotencyKey(@Nullable String key, @Nullable String fingerprint) {
+        return new DistributedTransactionTemplate(
+                transactions, settings, key == null ? null : new IdempotencyKey(key, fingerprint));
+    }
+
     private DistributedTransactionTemplate with(
             String name, Protocol protocol, Duration timeout, Propagation propagation, boolean repeatableCalls) {
         return new DistributedTransactionTemplate(
                 transactions,
-                new TransactionSettings(name, protocol, timeout, propagation, repeatableCalls, settings.rollbackOn()));
+                new TransactionSettings(name, protocol, timeout, propagation, repeatableCalls, settings.rollbackOn()),
+                key);
     }
 
     /**
@@ -84,7 +110,7 @@ public final class DistributedTransactionTemplate {
      */
     public <T extends @Nullable Object> T execute(Callback<T> callback) {
         try {
-            return transactions.run(settings, callback::doInTransaction);
+            return transactions.run(settings, key, callback::doInTransaction);
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {
@@ -95,9 +121,15 @@ public final class DistributedTransactionTemplate {
 
     /** Runs a callback that returns nothing; otherwise as {@link #execute}. */
     public void executeWithoutResult(Consumer<TransactionContext> callback) {
-        this.<@Nullable Object>execute(context -> {
-            callback.accept(context);
-            return null;
-        });
+        try {
+            transactions.runWithoutResult(settings, key, context -> {
+                callback.accept(context);
+                return true;
+            });
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new UndeclaredThrowableException(e);
+        }
     }
 }

@@ -49,4 +49,14 @@ public @interface DistributedTransactional {
      * call that ended without an answer makes the transaction one that can only abort.
      */
     boolean repeatableCalls() default false;
+
+    /**
+     * A SpEL expression for the {@linkplain IdempotencyKey idempotency key}, such as {@code "'pay-' + #order.id"}. A
+     * null or blank result means no key.
+     *
+     * <p>If a transaction with the key has committed, the method is not invoked: a {@code void} method returns, and any
+     * other throws {@link io.assent.participant.TransactionAlreadyCommittedException}. After an abort, the method runs
+     * in a new transaction. A concurrent duplicate waits for the outcome, at most for the timeout.
+     */
+    String idempotencyKey() default "";
 }

@@ -49,7 +49,7 @@ public interface ResourceBranch {
     /** Ends the branch and prepares it; keeps the connection where the engine needs it until the decision (P8). */
     PrepareResult prepare();
 
-    /** For people: what stood against the last {@link #prepare} that did not promise; empty when nothing is known. */
+    /** Returns the resource's message for the last failed {@link #prepare} or {@link #commitOnePhase}, if it gave one. */
     default Optional<String> objection() {
         return Optional.empty();
     }

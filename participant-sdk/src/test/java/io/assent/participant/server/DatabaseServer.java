@@ -38,6 +38,11 @@ public abstract class DatabaseServer {
         return MariaDbServer.shared();
     }
 
+    /** MySQL. The test fails if it is not installed. */
+    public static DatabaseServer mySql() {
+        return MySqlServer.shared();
+    }
+
     /** Makes an empty database; returns its JDBC URL. */
     public final String newDatabase() {
         String name = "test" + DATABASES.incrementAndGet();

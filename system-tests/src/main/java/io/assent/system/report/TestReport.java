@@ -55,7 +55,9 @@ public final class TestReport {
                 }
                 Path sources = module.resolve("src/test/java");
                 for (Path source : find(sources, Integer.MAX_VALUE, ".*(Test|IT)\\.java")) {
-                    if (!Files.readString(source).matches("(?s).*\\n(public )?(@interface|abstract class) .*")) {
+                    // Tests that need MySQL run only in the full tier.
+                    if (!Files.readString(source)
+                            .matches("(?s).*\\n((public )?(@interface|abstract class) |@MySqlTest\\n).*")) {
                         sourceClasses.add(sources.relativize(source)
                                 .toString()
                                 .replace(".java", "")

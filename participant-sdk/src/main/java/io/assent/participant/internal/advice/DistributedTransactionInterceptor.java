@@ -2,6 +2,7 @@ package io.assent.participant.internal.advice;
 
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.initiator.IdempotencyKey;
 import io.assent.participant.initiator.TransactionSettings;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -18,9 +20,7 @@ import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
-import org.springframework.transaction.interceptor.RollbackRuleAttribute;
-import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -29,30 +29,52 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
 
     private final Supplier<DistributedTransactions> transactions;
     private final StringValueResolver placeholders;
-    private final Map<MethodClassKey, TransactionSettings> settings = new ConcurrentHashMap<>();
+    private final SpringTransactions spring;
+    private final Map<MethodClassKey, AnnotatedMethod> methods = new ConcurrentHashMap<>();
+
+    private record AnnotatedMethod(
+            TransactionSettings settings, @Nullable IdempotencyKeyExpression key, TransactionalInvoker invoker) {}
 
     /**
-     * The advice.
+     * Creates the advice.
      *
-     * @param transactions asked for when a method is called for the first time
+     * @param transactions resolved when a method is first called
      * @param placeholders resolves placeholders in annotations
      */
     public DistributedTransactionInterceptor(
-            Supplier<DistributedTransactions> transactions, StringValueResolver placeholders) {
+            Supplier<DistributedTransactions> transactions,
+            StringValueResolver placeholders,
+            SpringTransactions spring) {
         this.transactions = SingletonSupplier.of(transactions);
         this.placeholders = placeholders;
+        this.spring = spring;
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        Object target = invocation.getThis();
-        Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
-        TransactionSettings known = settings.computeIfAbsent(
-                new MethodClassKey(invocation.getMethod(), type), key -> read(invocation.getMethod(), type));
-        return transactions.get().<@Nullable Object>run(known, context -> invocation.proceed());
+        AnnotatedMethod method = methodOf(invocation);
+        IdempotencyKey key = method.key() == null ? null : method.key().evaluate(invocation);
+        DistributedTransactions.Work<@Nullable Object> work =
+                context -> method.invoker().invoke(invocation, invocation::proceed);
+        if (invocation.getMethod().getReturnType() == void.class) {
+            transactions.get().runWithoutResult(method.settings(), key, work);
+            return null;
+        }
+        return transactions.get().run(method.settings(), key, work);
     }
 
-    private TransactionSettings read(Method method, Class<?> type) {
+    private AnnotatedMethod methodOf(MethodInvocation invocation) {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        MethodClassKey key = new MethodClassKey(invocation.getMethod(), type);
+        AnnotatedMethod method = methods.get(key);
+        if (method == null) {
+            method = read(invocation.getMethod(), type);
+            methods.put(key, method);
+        }
+        return method;
+    }
+
+    private AnnotatedMethod read(Method method, Class<?> type) {
         Method specific = AopUtils.getMostSpecificMethod(method, type);
         DistributedTransactional annotation =
                 AnnotatedElementUtils.findMergedAnnotation(specific, DistributedTransactional.class);
@@ -67,13 +89,21 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
             throw new IllegalStateException("@DistributedTransactional on " + name
                     + " cannot work: the method returns before its work is done; return the result itself");
         }
-        return new TransactionSettings(
+        Predicate<Throwable> rollbackOn =
+                spring.rollbackOn(specific, type, annotation.rollbackFor(), annotation.noRollbackFor());
+        TransactionSettings settings = new TransactionSettings(
                 annotation.name().isEmpty() ? name : annotation.name(),
                 annotation.protocol(),
                 timeout(annotation.timeout()),
                 annotation.propagation(),
                 annotation.repeatableCalls(),
-                rules(annotation)::rollbackOn);
+                rollbackOn);
+        return new AnnotatedMethod(
+                settings,
+                annotation.idempotencyKey().isEmpty()
+                        ? null
+                        : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific),
+                spring.invoker(new RollbackOnlyBridge(name), TransactionDefinition.withDefaults(), rollbackOn));
     }
 
     private static boolean returnsBeforeItIsDone(Class<?> type) {
@@ -87,16 +117,5 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         return resolved == null || resolved.isEmpty()
                 ? transactions.get().defaultTimeout()
                 : DurationStyle.detectAndParse(resolved);
-    }
-
-    private static RuleBasedTransactionAttribute rules(DistributedTransactional annotation) {
-        RuleBasedTransactionAttribute rules = new RuleBasedTransactionAttribute();
-        for (Class<? extends Throwable> failure : annotation.rollbackFor()) {
-            rules.getRollbackRules().add(new RollbackRuleAttribute(failure));
-        }
-        for (Class<? extends Throwable> failure : annotation.noRollbackFor()) {
-            rules.getRollbackRules().add(new NoRollbackRuleAttribute(failure));
-        }
-        return rules;
     }
 }

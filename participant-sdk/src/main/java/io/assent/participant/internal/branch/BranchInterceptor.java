@@ -4,11 +4,15 @@ import io.assent.participant.BranchOutside;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.protocol.api.ProblemType;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.MethodClassKey;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -18,37 +22,59 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class BranchInterceptor implements MethodInterceptor {
 
-    private final UnitsOfWork units;
-    private final BeanFactory beans;
+    private final @Nullable UnitsOfWork units;
+    private final SpringTransactions spring;
+    private final Supplier<OrmSupport> orm;
+    private final Map<MethodClassKey, BranchMethod> methods = new ConcurrentHashMap<>();
 
-    /** An advice; the transaction managers are among these beans. */
-    public BranchInterceptor(UnitsOfWork units, BeanFactory beans) {
+    /**
+     * Creates the advice.
+     *
+     * @param units the units of work, or null if the SDK is disabled and every method is a local transaction
+     */
+    public BranchInterceptor(@Nullable UnitsOfWork units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
-        this.beans = beans;
+        this.spring = spring;
+        this.orm = orm;
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        BranchMethod method = BranchMethod.of(invocation, beans);
+        BranchMethod method = methodOf(invocation);
+        if (units == null) {
+            return method.invokeLocally(invocation);
+        }
         TransactionContext context = TransactionContext.current();
         if (context == null) {
             requireLocal(method);
-            return method.inTransaction(() -> {});
+            return method.invokeLocally(invocation);
         }
         BranchWork branchWork = units.branchWork()
                 .orElseThrow(() -> new WorkOutsideBranchException(
                         method.name() + " is annotated with @Branch, and this service has no participant id: set"
                                 + " assent.participant.id"));
+        units.endCompletedUnit();
         if (units.active().isPresent()) {
-            return method.inTransaction(() -> {});
+            return method.invoke(invocation, () -> {});
         }
-        refuseOutOfPlace(context, method);
-        TransactionContext.Scope aside = RequestResources.takeAway(method.manager());
+        refuseOutOfPlace(units, context, method);
+        TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
         try {
-            return inUnit(method, context, branchWork);
+            return inUnit(invocation, method, context, branchWork);
         } finally {
-            aside.close();
+            shared.close();
         }
+    }
+
+    private BranchMethod methodOf(MethodInvocation invocation) {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        MethodClassKey key = new MethodClassKey(invocation.getMethod(), type);
+        BranchMethod method = methods.get(key);
+        if (method == null) {
+            method = BranchMethod.of(invocation.getMethod(), type, spring);
+            methods.put(key, method);
+        }
+        return method;
     }
 
     private static void requireLocal(BranchMethod method) {
@@ -62,7 +88,7 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
-    private void refuseOutOfPlace(TransactionContext context, BranchMethod method) {
+    private static void refuseOutOfPlace(UnitsOfWork units, TransactionContext context, BranchMethod method) {
         if (!units.mayWork(context)) {
             throw new WorkOutsideBranchException(
                     method.name() + " was called on another thread than the one that serves"
@@ -76,26 +102,46 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
-    private static @Nullable Object inUnit(BranchMethod method, TransactionContext context, BranchWork branchWork)
+    private @Nullable Object inUnit(
+            MethodInvocation invocation, BranchMethod method, TransactionContext context, BranchWork branchWork)
             throws Throwable {
-        UnitOfWork unit = branchWork.begin(
-                context,
-                method.manager(),
-                method.annotation().readOnly(),
-                method.annotation().isolation());
+        // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
+        boolean retried = method.retried() && !context.isInitiated();
+        branchWork.retrying(context, invocation);
+        UnitOfWork unit =
+                branchWork.begin(context, method.manager(), method.annotation().readOnly(), method.isolation());
         unit.advise();
         boolean alive;
         Object result;
         try {
-            result = method.inTransaction(() -> branchWork.requireItsConnection(unit));
+            if (retried) {
+                unit.access().beginAttempt();
+            }
+            result = method.invoke(invocation, () -> {
+                branchWork.requireItsConnection(unit);
+                unit.access().requireIsolation(method.isolation().value());
+            });
         } catch (Throwable failure) {
             unit.failed(failure);
+            if (retried && unit.undo()) {
+                branchWork.attemptFailed(context, FailedAttempt.of(invocation, failure));
+            }
             throw failure;
         } finally {
-            alive = branchWork.end(unit);
+            try {
+                RequestResources.release(method.manager(), orm.get());
+            } finally {
+                alive = branchWork.end(unit);
+            }
         }
-        if (!alive) {
-            throw Refusals.over(unit.branch().transaction(), "Its branch here was rolled back while it worked");
+        // A method that has set rollback-only returns normally, as it does in Spring. The transaction aborts.
+        if (!alive && unit.isCompletedWell()) {
+            throw Refusals.over(
+                    unit.branch().transaction(),
+                    "Its branch here was rolled back while it worked"
+                            + context.rollbackOnlyReason()
+                                    .map(why -> " (" + why.message() + ")")
+                                    .orElse(""));
         }
         return result;
     }

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -39,6 +38,7 @@ public final class BranchListener implements TransactionExecutionListener {
         if (transaction.isNested() || units.isSetApart()) {
             return; // A savepoint in what has begun before, or meant to commit by itself.
         }
+        units.endCompletedUnit();
         UnitOfWork unit = units.current().orElse(null);
         if (unit != null) {
             beforeBeginWith(unit, transaction);
@@ -51,7 +51,7 @@ public final class BranchListener implements TransactionExecutionListener {
         BranchWork open = units.isImplicit(context) ? units.branchWork().orElse(null) : null;
         if (open != null) {
             refuseWithoutSynchronization();
-            open.begin(context, manager, transaction.isReadOnly(), Isolation.DEFAULT)
+            open.begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
                     .startAs(transaction, name);
         } else if (!transaction.isReadOnly() && !BeanCreation.isUnderWay()) {
             throw new WorkOutsideBranchException(
@@ -99,6 +99,10 @@ public final class BranchListener implements TransactionExecutionListener {
         }
         if (failure == null) {
             TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
+            if (!unit.isAdvised()) {
+                // Makes a lazy proxy fetch its connection now, so that the unit's first one is the manager's.
+                boolean unused = unit.access().isUsedByCurrentTransaction();
+            }
         } else if (!unit.isAdvised()) {
             open().end(unit);
         }
@@ -111,6 +115,11 @@ public final class BranchListener implements TransactionExecutionListener {
         if (unit == null || transaction.isNested()) {
             return;
         }
+        keepCallbacks(unit);
+    }
+
+    /** Takes the application's callbacks away from Spring. They run once the outcome of the unit's work is known. */
+    private static void keepCallbacks(UnitOfWork unit) {
         List<TransactionSynchronization> registered = TransactionSynchronizationManager.getSynchronizations();
         unit.keep(registered.stream()
                 .filter(synchronization -> !(synchronization instanceof UnitSynchronization))
@@ -130,7 +139,7 @@ public final class BranchListener implements TransactionExecutionListener {
         return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit needs a participant"));
     }
 
-    /** Follows the unit's own Spring transaction; always the last to be called. */
+    /** Follows the unit's own Spring transaction. */
     private final class UnitSynchronization implements TransactionSynchronization {
 
         private final UnitOfWork unit;
@@ -158,12 +167,16 @@ public final class BranchListener implements TransactionExecutionListener {
         }
 
         @Override
+        public void beforeCompletion() {
+            keepCallbacks(unit);
+        }
+
+        @Override
         public void afterCompletion(int status) {
-            if (status == STATUS_COMMITTED) {
-                unit.completeWell();
-            }
+            unit.complete(status == STATUS_COMMITTED);
             if (!unit.isAdvised()) {
-                open().end(unit);
+                // Wrappers may still run statements while the connection is closed.
+                unit.access().whenReleased(units::endCompletedUnit);
             }
         }
     }

@@ -1,107 +1,133 @@
 package io.assent.participant.internal.branch;
 
 import io.assent.participant.Branch;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.TransactionalInvoker;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
-import org.springframework.transaction.interceptor.RollbackRuleAttribute;
-import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
-import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.util.ClassUtils;
 
 /**
- * A method with {@code @Branch} that is being called.
+ * A method annotated with {@code @Branch}, together with what {@code @Transactional} on it or on its class adds.
  *
- * @param invocation the call
- * @param annotation what stands at the method, or at its class
- * @param name the method, for people
- * @param manager the transaction manager to work with
+ * @param name the class and method, for messages
+ * @param annotation the annotation of the method or of its class
+ * @param isolation the isolation level that the method needs
+ * @param retried whether the method has a retry annotation
+ * @param manager the transaction manager
+ * @param transaction runs the method in a Spring transaction of a branch, which sets the isolation level
+ * @param localTransaction runs the method outside a distributed transaction
  */
-record BranchMethod(MethodInvocation invocation, Branch annotation, String name, PlatformTransactionManager manager) {
+record BranchMethod(
+        String name,
+        Branch annotation,
+        Isolation isolation,
+        boolean retried,
+        PlatformTransactionManager manager,
+        TransactionalInvoker transaction,
+        TransactionalInvoker localTransaction) {
 
-    /** The method of this call, with its manager among these beans. */
-    static BranchMethod of(MethodInvocation invocation, BeanFactory beans) {
-        Object target = invocation.getThis();
-        Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
-        Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
-        Branch branch = AnnotatedElementUtils.findMergedAnnotation(method, Branch.class);
-        if (branch == null) {
-            branch = AnnotatedElementUtils.findMergedAnnotation(type, Branch.class);
-        }
+    private static final List<String> RETRY_ANNOTATIONS = List.of(
+            "org.springframework.resilience.annotation.Retryable",
+            "org.springframework.retry.annotation.Retryable",
+            "io.github.resilience4j.retry.annotation.Retry");
+
+    static BranchMethod of(Method invoked, Class<?> type, SpringTransactions spring) {
+        Method method = AopUtils.getMostSpecificMethod(invoked, type);
+        String name = type.getSimpleName() + "." + method.getName();
+        Branch own = AnnotatedElementUtils.findMergedAnnotation(method, Branch.class);
+        Branch branch = own != null ? own : AnnotatedElementUtils.findMergedAnnotation(type, Branch.class);
         if (branch == null) {
             throw new IllegalStateException("No @Branch at " + method);
         }
-        String manager = branch.transactionManager();
+        TransactionDefinition declared =
+                Objects.requireNonNullElseGet(spring.declared(method, type), DefaultTransactionAttribute::new);
+        if (own != null) {
+            rejectIndependent(name, declared);
+        }
+        Isolation isolation =
+                branch.isolation() != Isolation.DEFAULT ? branch.isolation() : SpringTransactions.isolationOf(declared);
+        DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
+        definition.setName(ClassUtils.getQualifiedMethodName(method, type));
+        definition.setReadOnly(branch.readOnly());
+        definition.setTimeout(declared.getTimeout());
+        DefaultTransactionDefinition local = new DefaultTransactionDefinition(definition);
+        local.setIsolationLevel(isolation.value());
+        Predicate<Throwable> rollbackOn = spring.rollbackOn(method, type, branch.rollbackFor(), branch.noRollbackFor());
+        PlatformTransactionManager manager = spring.manager(branch.transactionManager(), method, type);
         return new BranchMethod(
-                invocation,
+                name,
                 branch,
-                type.getSimpleName() + "." + method.getName(),
-                manager.isEmpty()
-                        ? beans.getBean(PlatformTransactionManager.class)
-                        : beans.getBean(manager, PlatformTransactionManager.class));
+                isolation,
+                isRetried(method) || isRetried(type),
+                manager,
+                spring.invoker(manager, definition, rollbackOn),
+                spring.invoker(manager, local, rollbackOn));
+    }
+
+    private static void rejectIndependent(String name, TransactionDefinition declared) {
+        int propagation = declared.getPropagationBehavior();
+        if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
+                || propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+            throw new IllegalTransactionStateException(name + " is annotated with @Branch, but its @Transactional"
+                    + " propagation (REQUIRES_NEW or NOT_SUPPORTED) would commit all of its work outside the branch."
+                    + " Remove the propagation or @Branch.");
+        }
+    }
+
+    private static boolean isRetried(AnnotatedElement element) {
+        MergedAnnotations annotations =
+                MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
+        return RETRY_ANNOTATIONS.stream().anyMatch(annotations::isPresent);
     }
 
     /**
-     * Does what Spring does for {@code @Transactional}, with the same rules for rollback.
+     * Invokes the method in a Spring transaction.
      *
-     * @param check runs inside of the transaction, before the method
+     * @param check runs inside the transaction, before the method
      */
     @Nullable
-    Object inTransaction(Runnable check) throws Throwable {
-        TransactionAttribute attribute = attribute();
-        TransactionStatus status = manager.getTransaction(attribute);
-        Object result;
+    Object invoke(MethodInvocation invocation, Runnable check) throws Throwable {
+        return invoke(transaction, invocation, check);
+    }
+
+    /** Invokes the method in an ordinary local transaction. */
+    @Nullable
+    Object invokeLocally(MethodInvocation invocation) throws Throwable {
+        return invoke(localTransaction, invocation, () -> {});
+    }
+
+    private @Nullable Object invoke(TransactionalInvoker invoker, MethodInvocation invocation, Runnable check)
+            throws Throwable {
+        return invoker.invoke(invocation, () -> {
+            rollBackIfRejected(check);
+            Object result = invocation.proceed();
+            rollBackIfRejected(() -> LateResults.refuse(name, result));
+            return result;
+        });
+    }
+
+    /** The method's rollback rules do not apply to the SDK's own checks. */
+    private static void rollBackIfRejected(Runnable check) {
         try {
             check.run();
-            result = invocation.proceed();
-        } catch (Throwable failure) {
-            complete(status, attribute, failure);
-            throw failure;
-        }
-        try {
-            LateResults.refuse(name, result);
-        } catch (IllegalTransactionStateException late) {
-            manager.rollback(status); // Whatever the rules for rollback say: half of its work may come later.
-            throw late;
-        }
-        manager.commit(status);
-        return result;
-    }
-
-    /** The isolation level is the branch's, not that of the Spring transaction. */
-    private TransactionAttribute attribute() {
-        List<RollbackRuleAttribute> rules = new ArrayList<>();
-        for (Class<? extends Throwable> type : annotation.rollbackFor()) {
-            rules.add(new RollbackRuleAttribute(type));
-        }
-        for (Class<? extends Throwable> type : annotation.noRollbackFor()) {
-            rules.add(new NoRollbackRuleAttribute(type));
-        }
-        RuleBasedTransactionAttribute attribute =
-                new RuleBasedTransactionAttribute(TransactionDefinition.PROPAGATION_REQUIRED, rules);
-        attribute.setName(name);
-        attribute.setReadOnly(annotation.readOnly());
-        return attribute;
-    }
-
-    private void complete(TransactionStatus status, TransactionAttribute attribute, Throwable failure) {
-        try {
-            if (attribute.rollbackOn(failure)) {
-                manager.rollback(status);
-            } else {
-                manager.commit(status);
-            }
         } catch (RuntimeException e) {
-            e.addSuppressed(failure);
+            TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
             throw e;
         }
     }

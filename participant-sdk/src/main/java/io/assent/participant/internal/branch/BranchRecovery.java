@@ -47,8 +47,10 @@ public final class BranchRecovery implements SmartLifecycle {
     private final NoticeCounters notices;
     private final Duration scanInterval;
     private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+    private final RecoveryTasks tasks;
     private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Listing last;
+    private volatile boolean started;
     private volatile boolean running;
 
     /** What the resource listed as prepared, and when. */
@@ -72,6 +74,7 @@ public final class BranchRecovery implements SmartLifecycle {
         this.coordinators = coordinators;
         this.notices = notices;
         this.scanInterval = scanInterval;
+        this.tasks = new RecoveryTasks(END_PATIENCE);
         scheduler.setPoolSize(4); // Deadlines wait neither for a slow database nor for a slow coordinator.
         scheduler.setDaemon(true);
         // Never interrupted: H2 closes the file of the whole database when a thread that reads or writes it is.
@@ -97,11 +100,26 @@ public final class BranchRecovery implements SmartLifecycle {
             return;
         }
         running = true;
+        tasks.start();
+        started = true;
         scheduler.initialize();
         scheduler.execute(incarnations::ask);
         every(scanInterval, this::findPrepared);
-        every(TICK, () -> branches.all().forEach(LiveBranch::passTime));
+        every(TICK, () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> tell(branch, event))));
         every(TICK, this::lookUp);
+    }
+
+    private void tell(LiveBranch branch, BranchEvent event) {
+        run(branch, () -> branch.tell(event));
+    }
+
+    /** Before the start, the work is done on the calling thread, so that {@link #startEarly} can wait for it. */
+    private void run(LiveBranch branch, Runnable task) {
+        if (started) {
+            tasks.submit(branch, task);
+        } else {
+            task.run();
+        }
     }
 
     private void every(Duration pause, Runnable task) {
@@ -123,7 +141,8 @@ public final class BranchRecovery implements SmartLifecycle {
                 continue;
             }
             if (incarnations.isOurs(transaction)) {
-                branches.foundPrepared(transaction);
+                LiveBranch branch = branches.takeInHand(transaction);
+                run(branch, branch::foundPrepared);
             } else if (!foreign.contains(transaction)) {
                 unknown.add(transaction);
             }
@@ -151,6 +170,7 @@ public final class BranchRecovery implements SmartLifecycle {
 
     private void lookUp() {
         List<LiveBranch> due = branches.all().stream()
+                .filter(branch -> !branch.recovering().get())
                 .filter(branch -> branch.inDoubt().map(LookupPace::isDue).orElse(false))
                 .limit(LOOKUP_LIMIT)
                 .toList();
@@ -165,14 +185,14 @@ public final class BranchRecovery implements SmartLifecycle {
             answer = coordinators.lookup(items, Deadline.in(PATIENCE));
         } catch (CoordinatorUnavailableException e) {
             LOG.warn("{} branches are in doubt, and no coordinator answers: {}", due.size(), e.getMessage());
-            due.forEach(branch -> branch.tell(new BranchEvent.NoFactLearned(false)));
+            due.forEach(branch -> tell(branch, new BranchEvent.NoFactLearned(false)));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
                     "{} branches are in doubt, and a coordinator refuses to tell their outcome: {}",
                     due.size(),
                     e.getMessage());
-            due.forEach(branch -> branch.tell(new BranchEvent.NoFactLearned(true)));
+            due.forEach(branch -> tell(branch, new BranchEvent.NoFactLearned(true)));
             return;
         } catch (RuntimeException e) {
             LOG.warn(
@@ -194,7 +214,7 @@ public final class BranchRecovery implements SmartLifecycle {
         BranchEvent event = outcome.get() == LookupOutcome.PENDING
                 ? new BranchEvent.NoFactLearned(true)
                 : new BranchEvent.OutcomeLearned(outcome.get());
-        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> branch.tell(event));
+        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> tell(branch, event));
     }
 
     /** No new round begins; what is being done ends by itself, and is waited for some seconds. */
@@ -202,6 +222,7 @@ public final class BranchRecovery implements SmartLifecycle {
     public void stop() {
         running = false;
         scheduler.shutdown();
+        tasks.stop();
     }
 
     @Override

@@ -6,22 +6,25 @@ import io.assent.participant.LiveMember;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.spi.ResourceBranch;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.participant.Work;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
@@ -34,20 +37,28 @@ public final class BranchWork {
     private final UnitsOfWork units;
     private final Identity identity;
     private final Incarnations incarnations;
-    private final BranchDataSource dataSource;
+    private final String dataSource;
+    private final Function<ResourceBranch, BranchAccess> access;
+
+    /** The failed attempt of each request that may still retry it. An entry is removed before the response is sent. */
+    private final Map<TransactionContext, FailedAttempt> failedAttempts = new ConcurrentHashMap<>();
+
     private final List<Runnable> afterWork = new CopyOnWriteArrayList<>();
 
     /**
      * The work in the branches of one participant.
      *
-     * @param dataSource the one to which the participant is bound
+     * @param dataSource the name of the participant's data source, for messages
+     * @param access creates the access of a unit to its branch
      */
     public BranchWork(
             Branches branches,
             UnitsOfWork units,
             Identity identity,
             Incarnations incarnations,
-            BranchDataSource dataSource) {
+            String dataSource,
+            Function<ResourceBranch, BranchAccess> access) {
+        this.access = access;
         this.branches = branches;
         this.units = units;
         this.identity = identity;
@@ -58,6 +69,31 @@ public final class BranchWork {
     /** Has something done whenever a unit of work has ended, and again when the outcome of its branch is known. */
     public void afterWork(Runnable action) {
         afterWork.add(action);
+    }
+
+    String participant() {
+        return identity.participant();
+    }
+
+    /** Takes a lease for reading the work that this transaction has done here, if there is any. */
+    Optional<BranchRead> beginRead(TransactionContext context) {
+        TransactionId transaction = context.idIfBegun().orElse(null);
+        // A caller that waits inside the branch holds its connection, and has not finished its work.
+        if (transaction == null || isAwaitedByCaller(context)) {
+            return Optional.empty();
+        }
+        LiveBranch branch = branches.find(transaction).orElse(null);
+        if (branch == null) {
+            refuseIfHeldElsewhere(context, transaction);
+            return Optional.empty();
+        }
+        return BeanCreation.isUnderWay() ? Optional.empty() : branch.beginRead(context.deadline());
+    }
+
+    private boolean isAwaitedByCaller(TransactionContext context) {
+        return context.receivedCall()
+                .filter(call -> call.waiting().contains(identity.participant()))
+                .isPresent();
     }
 
     /** Whether a branch of this transaction is in hand and takes work. */
@@ -81,6 +117,7 @@ public final class BranchWork {
             throw new IllegalStateException("No unit of the transaction can begin on this thread now");
         }
         identity.requireReachable();
+        failUnretriedAttempt(context);
         TransactionId transaction = context.id();
         Optional<BranchMember> before = ownMember(context);
         refuseEarly(context, transaction, before);
@@ -90,7 +127,9 @@ public final class BranchWork {
         UnitOfWork unit;
         try {
             unit = branches.begin(
-                    transaction, terms, (branch, resource) -> new UnitOfWork(context, manager, branch, resource));
+                    transaction,
+                    terms,
+                    (branch, resource) -> new UnitOfWork(context, manager, branch, resource, access.apply(resource)));
         } catch (BranchRefusedException e) {
             if (e.type() == ProblemType.NOT_READY) {
                 reportRefused(context, before);
@@ -110,11 +149,14 @@ public final class BranchWork {
                     + " the branch any more: do all work before the first byte of the answer is written");
         }
         if (before.isPresent() && before.get().member().vote() == Vote.NO) {
-            throw Refusals.over(transaction, "Its branch here was rolled back in this call");
+            throw Refusals.over(
+                    transaction,
+                    "Its branch here was rolled back in this call"
+                            + branches.abortReason(transaction)
+                                    .map(why -> " (" + why + ")")
+                                    .orElse(""));
         }
-        if (context.receivedCall()
-                .filter(call -> call.waiting().contains(identity.participant()))
-                .isPresent()) {
+        if (isAwaitedByCaller(context)) {
             throw Refusals.waitsForItself(transaction, identity.participant());
         }
         if (branches.find(transaction).isEmpty()) {
@@ -122,7 +164,7 @@ public final class BranchWork {
         }
     }
 
-    private void refuseWhereNotHeld(TransactionContext context, TransactionId transaction) {
+    private void refuseIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
         String holder = context.receivedCall()
                 .flatMap(call -> call.live(identity.participant()))
                 .map(LiveMember::endpoint)
@@ -130,6 +172,10 @@ public final class BranchWork {
         if (holder != null && !holder.equals(identity.endpoint().get())) {
             throw Refusals.heldAt(transaction, holder);
         }
+    }
+
+    private void refuseWhereNotHeld(TransactionContext context, TransactionId transaction) {
+        refuseIfHeldElsewhere(context, transaction);
         if (branches.isEnding()) {
             throw new BranchRefusedException(
                     ProblemType.NOT_READY,
@@ -170,22 +216,12 @@ public final class BranchWork {
      * @throws WorkOutsideBranchException when its manager is one of another data source
      */
     void requireItsConnection(UnitOfWork unit) {
-        boolean its = TransactionSynchronizationManager.getResourceMap().values().stream()
-                .anyMatch(bound -> bound instanceof ConnectionHolder holder && isBehind(unit, holder));
-        if (!its) {
+        if (!unit.access().isUsedByCurrentTransaction()) {
             throw new WorkOutsideBranchException("The transaction manager \"" + unit.managerName()
-                    + "\" does not work on the data source \"" + dataSource.name() + "\", to which the participant \""
+                    + "\" does not work on the data source \"" + dataSource + "\", to which the participant \""
                     + identity.participant() + "\" is bound: name another one in @Branch(transactionManager = ...) or"
                     + " @Transactional. Where Hibernate has a database for each tenant, only the one of the participant can"
                     + " take part");
-        }
-    }
-
-    private static boolean isBehind(UnitOfWork unit, ConnectionHolder holder) {
-        try {
-            return unit.connection().isBehind(holder.getConnection());
-        } catch (IllegalArgumentException e) {
-            return false; // It has given its connection back.
         }
     }
 
@@ -197,7 +233,9 @@ public final class BranchWork {
     boolean end(UnitOfWork unit) {
         TransactionContext context = unit.context();
         units.ended(unit);
-        context.workEnded(identity.participant());
+        if (!units.isReading()) {
+            context.workEnded(identity.participant());
+        }
         if (!afterWork.isEmpty()) {
             afterWork.forEach(Runnable::run);
             unit.keep(List.of(new AfterOutcome()));
@@ -205,21 +243,51 @@ public final class BranchWork {
         boolean alive = unit.end();
         if (!alive) {
             ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
-            context.setRollbackOnly(
-                    reason(unit.isCompletedWell() ? "its branch was rolled back meanwhile" : "its work failed"));
-            TransactionSynchronizationUtils.invokeAfterCompletion(
-                    unit.handOver(), TransactionSynchronization.STATUS_ROLLED_BACK);
+            context.setRollbackOnly(reason(
+                    context, unit.isCompletedWell() ? "its branch was rolled back meanwhile" : "its work failed"));
+        }
+        List<TransactionSynchronization> rolledBack = unit.handOver();
+        if (!rolledBack.isEmpty()) {
+            // As after a local rollback, a transaction that a callback begins is independent.
+            TransactionContext.Scope apart = units.setApart();
+            try {
+                TransactionSynchronizationUtils.invokeAfterCompletion(
+                        rolledBack, TransactionSynchronization.STATUS_ROLLED_BACK);
+            } finally {
+                apart.close();
+            }
         }
         return alive;
     }
 
+    /** Records an attempt whose work has been undone. Unless the same call is retried, the branch rolls back. */
+    void attemptFailed(TransactionContext context, FailedAttempt attempt) {
+        failedAttempts.put(context, attempt);
+        context.beforeAnswer(() -> failUnretriedAttempt(context));
+    }
+
+    /** Discards the failed attempt that this invocation retries, if there is one. */
+    void retrying(TransactionContext context, MethodInvocation invocation) {
+        failedAttempts.computeIfPresent(context, (key, failed) -> failed.isRetriedBy(invocation) ? null : failed);
+    }
+
+    private void failUnretriedAttempt(TransactionContext context) {
+        FailedAttempt failed = failedAttempts.remove(context);
+        if (failed != null) {
+            ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
+            context.setRollbackOnly(reason("the work of a call failed: " + failed.failure()));
+            context.idIfBegun().ifPresent(branches::abort);
+        }
+    }
+
     /** The last call to this participant asks for its vote before PREPARE. */
     private void prepareForAnswer(TransactionContext context) {
+        failUnretriedAttempt(context);
         ownMember(context)
                 .filter(member -> member.member().vote() == null)
                 .ifPresent(member -> context.idIfBegun()
                         .filter(incarnations::isOurs)
-                        .flatMap(transaction -> vote(transaction, member))
+                        .flatMap(transaction -> vote(context, transaction, member))
                         .ifPresent(vote -> context.reportOwn(member.withVote(vote))));
     }
 
@@ -228,14 +296,18 @@ public final class BranchWork {
         return context.idIfBegun()
                 .flatMap(transaction -> ownMember(context).map(member -> {
                     Optional<Vote> vote =
-                            incarnations.learn(transaction) ? vote(transaction, member) : Optional.empty();
+                            incarnations.learn(transaction) ? vote(context, transaction, member) : Optional.empty();
                     return member.withVote(vote.orElse(Vote.NO));
                 }));
     }
 
-    private Optional<Vote> vote(TransactionId transaction, BranchMember member) {
-        return branches.find(transaction)
+    private Optional<Vote> vote(TransactionContext context, TransactionId transaction, BranchMember member) {
+        Optional<Vote> vote = branches.find(transaction)
                 .flatMap(branch -> branch.vote(member.member().token()));
+        if (vote.orElse(Vote.NO) == Vote.NO) {
+            branches.abortReason(transaction).ifPresent(why -> context.setRollbackOnly(reason(why)));
+        }
+        return vote;
     }
 
     /** Rolls the branch back in which an initiator worked, prepared or not. */
@@ -250,6 +322,11 @@ public final class BranchWork {
         return context.ownMembers().stream()
                 .filter(member -> Objects.equals(member.participant(), identity.participant()))
                 .findFirst();
+    }
+
+    /** Returns the reason that the branch has recorded, which includes the database's message, or else this one. */
+    private AbortReason reason(TransactionContext context, String otherwise) {
+        return reason(context.idIfBegun().flatMap(branches::abortReason).orElse(otherwise));
     }
 
     private AbortReason reason(String why) {

@@ -102,7 +102,7 @@ public final class Branches implements AutoCloseable {
     }
 
     /** The branch if this instance has it in hand. */
-    public Optional<LiveBranch> find(TransactionId transaction) {
+    Optional<LiveBranch> find(TransactionId transaction) {
         return Optional.ofNullable(live.get(transaction));
     }
 
@@ -117,7 +117,7 @@ public final class Branches implements AutoCloseable {
      * @param start makes the unit that the role has granted, on what the branch is in the resource
      * @throws BranchRefusedException when the branch takes no work, or no time is left
      */
-    public <U extends LiveBranch.Unit> U begin(
+    <U extends LiveBranch.Unit> U begin(
             TransactionId transaction, LiveBranch.Terms terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
         return onBranch(transaction, branch -> branch.begin(terms, start));
     }
@@ -140,17 +140,19 @@ public final class Branches implements AutoCloseable {
         }
     }
 
+    /** Returns why the branch of this transaction cannot commit, if that is known. */
+    Optional<String> abortReason(TransactionId transaction) {
+        return recentAborts.of(transaction);
+    }
+
     /** The transactions whose branch the resource lists as prepared. */
     Set<TransactionId> listPrepared() {
         return Set.copyOf(resource.prepared());
     }
 
-    /** The resource lists this branch as prepared, and our coordinators began it. */
-    void foundPrepared(TransactionId transaction) {
-        onBranch(transaction, branch -> {
-            branch.foundPrepared();
-            return branch;
-        });
+    /** Returns the branch of this transaction, taking it in hand if necessary. */
+    LiveBranch takeInHand(TransactionId transaction) {
+        return live.computeIfAbsent(transaction, this::unknown);
     }
 
     /** Tells the branches at or below a horizon. */

@@ -2,6 +2,7 @@ package io.assent.participant.internal.branch;
 
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.spi.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -66,6 +68,14 @@ final class LiveBranch {
     /** When the branch has been pre-committed for so long that no coordinator can be waiting for others. */
     private volatile @Nullable Deadline patience;
 
+    /** The thread that holds leases for reading, and how many. */
+    private @Nullable Thread reader;
+
+    private int leases;
+
+    /** Whether recovery has a task for this branch that has not finished. */
+    private final AtomicBoolean recovering = new AtomicBoolean();
+
     /** The unit that was granted, and runs. */
     private @Nullable Unit unit;
 
@@ -94,8 +104,7 @@ final class LiveBranch {
     }
 
     /** How work in a branch is asked for. */
-    record Terms(
-            @Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
+    record Terms(@Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
 
     LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
         this.transaction = state.transaction();
@@ -105,12 +114,12 @@ final class LiveBranch {
     }
 
     /** The transaction's id. */
-    public TransactionId transaction() {
+    TransactionId transaction() {
         return transaction;
     }
 
     /** The work of the branch, live or prepared; empty when there is none, or it is not known. */
-    public Optional<Work> work() {
+    Optional<Work> work() {
         return Optional.ofNullable(state.work());
     }
 
@@ -182,7 +191,62 @@ final class LiveBranch {
     }
 
     private boolean isRunning() {
-        return work().map(Work::running).orElse(false);
+        return work().map(Work::running).orElse(false) || reader != null && reader != Thread.currentThread();
+    }
+
+    /**
+     * Takes a lease for reading, once the running unit has ended.
+     *
+     * @return the lease, or empty if the branch has no work to see
+     * @throws BranchRefusedException if the branch is prepared, so that its work cannot be read
+     */
+    Optional<BranchRead> beginRead(Deadline until) {
+        return alone(() -> {
+            awaitUnitEnd(until);
+            if (state.isInDoubt()) {
+                throw Refusals.unreadable(transaction);
+            }
+            if (dropped || !(state.condition() instanceof BranchCondition.Working working)) {
+                return Optional.empty();
+            }
+            reader = Thread.currentThread();
+            leases++;
+            return Optional.of(
+                    new BranchRead(this, resource.connection(), working.work().token()));
+        });
+    }
+
+    /** Returns whether the branch with this token still takes work. */
+    boolean isWorking(@Nullable String token) {
+        return state.condition() instanceof BranchCondition.Working working
+                && Objects.equals(token, working.work().token());
+    }
+
+    /** Makes a call under a lease. */
+    @Nullable
+    Object read(@Nullable String token, ThrowingCall call) throws Throwable {
+        lock.lock();
+        try {
+            if (!isWorking(token)) {
+                throw state.isInDoubt()
+                        ? Refusals.unreadable(transaction)
+                        : Refusals.over(transaction, "Its branch here ended while a query was using it");
+            }
+            return call.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Ends a lease after this action. */
+    void endRead(Runnable action) {
+        this.<@Nullable Void>alone(() -> {
+            if (--leases == 0) {
+                reader = null;
+            }
+            action.run();
+            return null;
+        });
     }
 
     /**
@@ -192,7 +256,7 @@ final class LiveBranch {
      * @param callbacks of the unit, which run when the outcome is known
      * @return whether nothing stands against the branch: it may be prepared by now
      */
-    public boolean end(@Nullable String trouble, List<TransactionSynchronization> callbacks) {
+    boolean end(@Nullable String trouble, List<TransactionSynchronization> callbacks) {
         return alone(() -> {
             unit = null;
             collaborators.callbacks().keep(callbacks);
@@ -241,7 +305,7 @@ final class LiveBranch {
      * @param token the branch that is meant
      * @return the vote; empty when this is not that branch, or a unit runs in it
      */
-    public Optional<Vote> vote(@Nullable String token) {
+    Optional<Vote> vote(@Nullable String token) {
         return alone(() -> {
             Work work = state.work();
             if (work == null || work.running() || !Objects.equals(token, work.token())) {
@@ -266,20 +330,24 @@ final class LiveBranch {
         }
     }
 
-    /** Sees whether its time is up, or it need no longer wait for the word of a coordinator. */
-    void passTime() {
+    /** Returns the event that the passage of time has caused, if there is one. */
+    Optional<BranchEvent> dueEvent() {
         ParticipantBranch now = state;
         boolean open = now.work() != null && (transaction.protocol().preCommits() || !now.isInDoubt());
         if (open && !now.overdue() && deadline.isOver()) {
-            tell(new BranchEvent.DeadlinePassed());
+            return Optional.of(new BranchEvent.DeadlinePassed());
         }
         Deadline until = patience;
-        if (until != null
+        boolean patienceEnded = until != null
                 && until.isOver()
                 && now.condition() instanceof BranchCondition.PreCommitted known
-                && !known.patienceEnded()) {
-            tell(new BranchEvent.PatienceEnded());
-        }
+                && !known.patienceEnded();
+        return patienceEnded ? Optional.of(new BranchEvent.PatienceEnded()) : Optional.empty();
+    }
+
+    /** Returns the flag that is set while recovery has a task for this branch. */
+    AtomicBoolean recovering() {
+        return recovering;
     }
 
     /**
@@ -351,7 +419,7 @@ final class LiveBranch {
                                 new BranchEvent.WorkBegan(UUID.randomUUID().toString(), 0));
             case BranchAction.EndAndPrepare p -> prepare();
             case BranchAction.CommitPrepared c -> new BranchEvent.CommitEnded(resource.commitPrepared());
-            case BranchAction.CommitOnePhase c -> new BranchEvent.CommitEnded(resource.commitOnePhase());
+            case BranchAction.CommitOnePhase c -> commitOnePhase();
             case BranchAction.RollBackLive r -> {
                 resource.rollBackLive();
                 yield new BranchEvent.RollbackEnded();
@@ -369,6 +437,12 @@ final class LiveBranch {
                 yield resource.readFacts();
             }
         };
+    }
+
+    private BranchEvent commitOnePhase() {
+        boolean committed = resource.commitOnePhase();
+        return new BranchEvent.CommitEnded(
+                committed, committed ? null : resource.objection().orElse(null));
     }
 
     private BranchEvent prepare() {

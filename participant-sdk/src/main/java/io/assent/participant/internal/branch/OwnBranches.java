@@ -15,13 +15,19 @@ public final class OwnBranches implements LocalBranches {
     private final BranchWork branchWork;
     private final UnitsOfWork units;
     private final ObjectProvider<PlatformTransactionManager> manager;
+    private final OrmSupport orm;
 
     /**
      * The branches of the service's participant.
      *
      * @param manager gives the transaction manager whose request-wide resources are taken away
      */
-    public OwnBranches(BranchWork branchWork, UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager) {
+    public OwnBranches(
+            BranchWork branchWork,
+            UnitsOfWork units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            OrmSupport orm) {
+        this.orm = orm;
         this.branchWork = branchWork;
         this.units = units;
         this.manager = manager;
@@ -39,11 +45,19 @@ public final class OwnBranches implements LocalBranches {
 
     @Override
     public Scope enter(TransactionContext context) {
+        boolean outermost = !units.isImplicit(context) && units.current().isEmpty();
         TransactionContext.Scope entered = units.enterMethod(context);
-        TransactionContext.Scope aside = RequestResources.takeAway(manager.getIfUnique());
+        PlatformTransactionManager primary = manager.getIfUnique();
+        TransactionContext.Scope watched =
+                outermost ? orm.watchEntities(context, RequestResources.find(primary)) : () -> {};
+        TransactionContext.Scope aside = RequestResources.setAside(primary, orm);
         return () -> {
-            aside.close();
-            entered.close();
+            try {
+                watched.close();
+            } finally {
+                aside.close();
+                entered.close();
+            }
         };
     }
 

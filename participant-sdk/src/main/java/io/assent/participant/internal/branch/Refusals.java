@@ -67,4 +67,13 @@ final class Refusals {
         return new BranchRefusedException(
                 ProblemType.TRANSACTION_OVER, transaction, why + ". Abort the transaction and begin a new one");
     }
+
+    /** A query would miss the work of a prepared branch, which no connection can see until it commits. */
+    static BranchRefusedException unreadable(TransactionId transaction) {
+        return new BranchRefusedException(
+                ProblemType.BRANCH_PREPARED,
+                transaction,
+                "The branch is already prepared, so a query cannot see its changes. Read before the branch is prepared,"
+                        + " or send Assent-Prepare only with a last call that does all of its reading in @Branch.");
+    }
 }

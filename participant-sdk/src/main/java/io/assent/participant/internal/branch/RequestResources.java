@@ -7,22 +7,50 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * What a transaction manager would find bound to the thread of a request, as the EntityManager of Open-Session-In-View:
- * it may hold a connection of the application's pool, and work with it would commit outside of the branch. So it is put
- * aside while the branch works, and a fresh one is used.
+ * Handles what is bound to a request's thread for the transaction manager, such as the {@code EntityManager} of Open
+ * Session in View. It may hold a connection of the application's pool, and work on that connection would commit outside
+ * the branch.
  */
 final class RequestResources {
 
+    private static final TransactionContext.Scope NOTHING = () -> {};
+
     private RequestResources() {}
 
-    /** Unbinds what this manager would find, until the scope is closed; does nothing inside a transaction of it. */
-    static TransactionContext.Scope takeAway(@Nullable PlatformTransactionManager manager) {
-        if (TransactionSynchronizationManager.isActualTransactionActive()
-                || !(manager instanceof ResourceTransactionManager resources)) {
-            return () -> {};
+    /** Returns the resource that the manager would find, or null if there is none or a transaction is using it. */
+    static @Nullable Object find(@Nullable PlatformTransactionManager manager) {
+        return !TransactionSynchronizationManager.isActualTransactionActive()
+                        && manager instanceof ResourceTransactionManager resources
+                ? TransactionSynchronizationManager.getResource(resources.getResourceFactory())
+                : null;
+    }
+
+    /** Unbinds the resource until the scope is closed. */
+    static TransactionContext.Scope setAside(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
+        Object resource = find(manager);
+        if (resource == null || !(manager instanceof ResourceTransactionManager resources)) {
+            return NOTHING;
         }
+        orm.releaseConnection(resource);
         Object key = resources.getResourceFactory();
-        Object value = TransactionSynchronizationManager.unbindResourceIfPossible(key);
-        return value == null ? () -> {} : () -> TransactionSynchronizationManager.bindResource(key, value);
+        TransactionSynchronizationManager.unbindResource(key);
+        return () -> TransactionSynchronizationManager.bindResource(key, resource);
+    }
+
+    /**
+     * Lets a unit of work use the request's persistence context, as a local transaction would. A resource that cannot
+     * change its connection is set aside instead.
+     */
+    static TransactionContext.Scope share(PlatformTransactionManager manager, OrmSupport orm) {
+        Object resource = find(manager);
+        return resource != null && orm.releaseConnection(resource) ? NOTHING : setAside(manager, orm);
+    }
+
+    /** Makes a shared persistence context give its connection back. */
+    static void release(PlatformTransactionManager manager, OrmSupport orm) {
+        Object resource = find(manager);
+        if (resource != null) {
+            orm.releaseConnection(resource);
+        }
     }
 }

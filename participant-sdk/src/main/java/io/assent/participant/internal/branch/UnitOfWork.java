@@ -23,25 +23,28 @@ final class UnitOfWork implements LiveBranch.Unit {
     private final LiveBranch branch;
     private final PlatformTransactionManager manager;
     private final ResourceBranch resource;
-    private final BranchConnection connection;
+    private final BranchAccess access;
     private final List<TransactionSynchronization> kept = new ArrayList<>();
     private @Nullable TransactionExecution execution;
     private String managerName = "";
     private boolean suspended;
     private boolean advised;
+    private boolean completed;
     private boolean completedWell;
+    private boolean undone;
     private @Nullable String failure;
 
     UnitOfWork(
             TransactionContext context,
             PlatformTransactionManager manager,
             LiveBranch branch,
-            ResourceBranch resource) {
+            ResourceBranch resource,
+            BranchAccess access) {
         this.context = context;
         this.branch = branch;
         this.manager = manager;
         this.resource = resource;
-        this.connection = new BranchConnection(resource.connection());
+        this.access = access;
     }
 
     TransactionContext context() {
@@ -57,8 +60,8 @@ final class UnitOfWork implements LiveBranch.Unit {
         return manager;
     }
 
-    BranchConnection connection() {
-        return connection;
+    BranchAccess access() {
+        return access;
     }
 
     /** Whether Spring has suspended it, so that what runs now is not part of the branch. */
@@ -105,9 +108,21 @@ final class UnitOfWork implements LiveBranch.Unit {
         return advised;
     }
 
-    /** Spring's transaction has ended, and its work may commit. */
-    void completeWell() {
-        completedWell = true;
+    /** Records that the Spring transaction has ended, and whether it committed. */
+    void complete(boolean committed) {
+        completed = true;
+        completedWell = committed;
+    }
+
+    /** Returns whether the Spring transaction has ended. */
+    boolean isCompleted() {
+        return completed;
+    }
+
+    /** Undoes the work of a failed attempt, and returns whether the branch can take another one. */
+    boolean undo() {
+        undone = !completedWell && access.undoAttempt();
+        return undone;
     }
 
     /** Whether Spring's transaction has ended, and its work may commit. */
@@ -126,18 +141,21 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /**
-     * Ends it. Where all its work is in the branch, that one runs its callbacks.
+     * Ends the unit. If all of its work is in the branch, the branch takes over its callbacks.
      *
-     * @return whether nothing stands against the branch
+     * @return whether the branch can still commit
      */
     boolean end() {
-        connection.end();
-        boolean whole = completedWell && (connection.trouble() == null || resource.isIntact());
-        return whole ? branch.end(null, handOver()) : branch.end(trouble(), List.of());
+        access.end();
+        boolean whole = (completedWell || undone)
+                && access.violation() == null
+                && (access.error() == null || resource.isIntact());
+        return whole ? branch.end(null, undone ? List.of() : handOver()) : branch.end(trouble(), List.of());
     }
 
     private String trouble() {
-        String seen = failure != null ? failure : connection.trouble();
+        String violation = completedWell ? access.violation() : null;
+        String seen = violation != null ? violation : failure != null ? failure : access.error();
         String words = seen != null ? seen : "Spring rolled its transaction back";
         return words.length() > TROUBLE_LIMIT ? words.substring(0, TROUBLE_LIMIT) + "..." : words;
     }
@@ -151,6 +169,6 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     @Override
     public void cancel() {
-        connection.cancel();
+        access.cancel();
     }
 }

@@ -2,11 +2,14 @@ package io.assent.participant.internal.branch;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -20,7 +23,11 @@ public final class UnitsOfWork {
         private final TransactionContext context;
         private final boolean implicit;
         private final BooleanSupplier answered;
+        private final List<BranchRead> reads = new ArrayList<>();
         private @Nullable UnitOfWork unit;
+
+        /** The isolation level of the {@code @Transactional} method that is being called. */
+        private Isolation isolation = Isolation.DEFAULT;
 
         Place(TransactionContext context, boolean implicit, BooleanSupplier answered) {
             this.context = context;
@@ -90,7 +97,86 @@ public final class UnitsOfWork {
             return () -> {}; // The unit that runs has everything in it.
         }
         PLACES.set(place);
-        return () -> restore(before);
+        return () -> {
+            try {
+                endCompletedUnit();
+                List.copyOf(place.reads).forEach(BranchRead::close);
+            } finally {
+                restore(before);
+            }
+        };
+    }
+
+    /** Ends a unit whose transaction manager has completed its transaction but has kept the connection. */
+    void endCompletedUnit() {
+        current()
+                .filter(unit -> unit.isCompleted() && !unit.isAdvised())
+                .ifPresent(unit -> branchWork().orElseThrow().end(unit));
+    }
+
+    /** Returns the access of the unit to which work on this thread belongs now. */
+    public Optional<BranchAccess> activeAccess() {
+        return isSetApart() ? Optional.empty() : active().map(UnitOfWork::access);
+    }
+
+    /**
+     * Takes a lease for queries outside a unit of work, if the thread's transaction has work in the branch here.
+     *
+     * @throws io.assent.participant.BranchRefusedException if there is such work and this instance cannot read it
+     */
+    public Optional<BranchRead> beginRead() {
+        Place place = PLACES.get();
+        if (place == null || place.unit != null || place.context != TransactionContext.current() || isSetApart()) {
+            return Optional.empty();
+        }
+        BranchWork work = branchWork().orElse(null);
+        BranchRead read = work == null ? null : work.beginRead(place.context).orElse(null);
+        if (work == null || read == null) {
+            return Optional.empty();
+        }
+        place.reads.add(read);
+        place.context.workBegan(work.participant());
+        read.onClose(() -> {
+            place.reads.remove(read);
+            if (place.reads.isEmpty() && place.unit == null) {
+                place.context.workEnded(work.participant());
+            }
+        });
+        return Optional.of(read);
+    }
+
+    /** Returns whether this thread holds a lease for reading. */
+    boolean isReading() {
+        Place place = PLACES.get();
+        return place != null && !place.reads.isEmpty();
+    }
+
+    /** Makes units that begin within the scope open their branch with this isolation level. */
+    Scope requestIsolation(Isolation isolation) {
+        Place place = PLACES.get();
+        if (place == null) {
+            return () -> {};
+        }
+        Isolation before = place.isolation;
+        place.isolation = isolation;
+        return () -> place.isolation = before;
+    }
+
+    /** Returns the level given to {@link #requestIsolation}. */
+    Isolation requestedIsolation() {
+        Place place = PLACES.get();
+        return place == null ? Isolation.DEFAULT : place.isolation;
+    }
+
+    /** Returns whether this thread does work that is meant to be independent of its distributed transaction. */
+    public boolean isIndependent() {
+        return isSetApart() || current().filter(UnitOfWork::isSuspended).isPresent();
+    }
+
+    /** Returns whether this thread is in a {@code @DistributedTransactional} method, outside any local transaction. */
+    boolean isBetweenUnits() {
+        TransactionContext context = TransactionContext.current();
+        return context != null && isImplicit(context) && current().isEmpty() && !isSetApart();
     }
 
     private void restore(@Nullable Place before) {
@@ -138,7 +224,7 @@ public final class UnitsOfWork {
     }
 
     /** Whether what this thread changes outside of a unit may stay whatever the outcome is. */
-    boolean mayCommitAlone() {
+    public boolean mayCommitAlone() {
         // BranchListener has seen this transaction begin, and lets only those write that are meant to stand alone.
         boolean meant = TransactionSynchronizationManager.isActualTransactionActive()
                 ? !TransactionSynchronizationManager.isCurrentTransactionReadOnly()

@@ -47,7 +47,6 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     /** As many as a coordinator sends to one participant. */
     private static final int REQUESTS_AT_ONCE = 4;
 
-    private static final Duration PATIENCE = Duration.ofMillis(500);
     private static final Duration PAUSE_OF_WORDS = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorClient.class);
@@ -70,12 +69,9 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
      * @param secret shown to the acceptors; null where they want none
      * @param addressees who of those that a PREPARE names gets votes, and with them the secret
      * @param coordinators base URLs of the coordinators that are known
+     * @param patience how long an acceptor may take before the vote goes to the others
      */
-    public AcceptorClient(@Nullable String secret, Addressees addressees, Supplier<List<URI>> coordinators) {
-        this(secret, addressees, coordinators, PATIENCE);
-    }
-
-    AcceptorClient(
+    public AcceptorClient(
             @Nullable String secret, Addressees addressees, Supplier<List<URI>> coordinators, Duration patience) {
         this.access = new AcceptorAccess(addressees, coordinators);
         this.post = new WirePost(secret, patience, patience);

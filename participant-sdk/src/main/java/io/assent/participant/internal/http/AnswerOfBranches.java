@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.AnswerPath;
+import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.ReceivedCall;
@@ -144,6 +145,9 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
     }
 
     private void tellWhatIsNew(int status) throws IOException {
+        if (status != UNKNOWN) {
+            context.rejectCallsInFlight();
+        }
         context.prepareAnswer();
         List<BranchMember> members = members();
         if (isCommitted()) {
@@ -202,6 +206,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
     }
 
     private String write(List<BranchMember> members) {
-        return always ? BranchField.writeEnded(members) : BranchField.write(members);
+        String value = BranchField.write(members, context.rollbackOnlyReason().orElse(null));
+        return always ? BranchField.ended(value) : value;
     }
 }

@@ -4,17 +4,13 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.springframework.http.HttpRequest;
-import org.springframework.web.client.RestClient;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Names the way that a call and its answer take: method, host, and the path in which a star stands for each variable.
  * Calls of one name are expected to meet the same gateways.
  */
 final class CallPath {
-
-    /** Where {@link RestClient} leaves the template of a URI. */
-    private static final String TEMPLATE = RestClient.class.getName() + ".uriTemplate";
 
     /** Words have no digits, but for the version of an API. */
     private static final Pattern ID = Pattern.compile("(?!v\\d{1,3}$).*[0-9%@=].*|.{41,}");
@@ -24,12 +20,9 @@ final class CallPath {
     private CallPath() {}
 
     /** The name of the way of this request. */
-    static String of(HttpRequest request) {
-        URI uri = request.getURI();
+    static String of(String method, URI uri, @Nullable String uriTemplate) {
         List<String> segments = segments(uri.getRawPath() == null ? "" : uri.getRawPath());
-        List<String> template = request.getAttributes().get(TEMPLATE) instanceof String text
-                ? segments(text.replaceFirst("[?#].*", ""))
-                : List.of();
+        List<String> template = uriTemplate != null ? segments(uriTemplate.replaceFirst("[?#].*", "")) : List.of();
         // The template may lack what the client puts before it, so the two are laid side by side from their ends.
         int shift = template.size() - segments.size();
         List<String> name = new ArrayList<>();
@@ -39,7 +32,7 @@ final class CallPath {
                     i > 0 && i + shift >= 0 && template.get(i + shift).contains("{");
             name.add(variable || ID.matcher(segment).matches() ? ANY : segment);
         }
-        return request.getMethod() + " " + uri.getScheme() + "://" + uri.getRawAuthority() + String.join("/", name);
+        return method + " " + uri.getScheme() + "://" + uri.getRawAuthority() + String.join("/", name);
     }
 
     private static List<String> segments(String path) {

@@ -1,10 +1,13 @@
 package io.assent.participant.internal.http;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
+import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
+import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -16,9 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.util.StringUtils;
@@ -142,11 +147,29 @@ final class CoordinatorHttp {
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
         HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
+        return send(request, response -> read(method, response, type));
+    }
+
+    /** Sends a begin request with an idempotency key once. */
+    Response<CoordinatorClient.KeyedBegin> begin(URI url, BeginRequest body, String key) {
+        HttpRequest request = HttpRequest.newBuilder(
+                        request(HttpMethod.POST, url, JSON.writeValueAsBytes(body)), (name, value) -> true)
+                .header(Headers.IDEMPOTENCY_KEY, key)
+                .build();
+        return send(request, response -> {
+            Response<TransactionView> begun = read(HttpMethod.POST, response, TransactionView.class);
+            return begun.as(new CoordinatorClient.KeyedBegin(
+                    begun.body(), response.statusCode() == HttpStatus.CREATED.value()));
+        });
+    }
+
+    private <T> Response<T> send(HttpRequest request, Function<HttpResponse<byte[]>, Response<T>> reader) {
+        URI url = request.uri();
         CompletableFuture<HttpResponse<byte[]>> exchange =
                 client(url).sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         try {
             // The client's own limit ends with the headers, and tells a connection never made from a late answer.
-            return read(method, await(exchange, requestTimeout.plus(BODY), url.toString()), type);
+            return reader.apply(await(exchange, requestTimeout.plus(BODY), url.toString()));
         } catch (JacksonException e) {
             throw new NoAnswerException(url + ": an answer that cannot be read", Duration.ZERO, e);
         } finally {

@@ -20,6 +20,9 @@ final class Coordinators {
     /** The key of the leader that begins transactions without a key; groups have the numbers from 0. */
     static final int ANY_GROUP = -1;
 
+    /** The key of the leader that last began a transaction with an idempotency key. */
+    static final int KEYED = -2;
+
     private static final Duration REFRESH_PAUSE = Duration.ofSeconds(30);
 
     private final List<URI> configured;

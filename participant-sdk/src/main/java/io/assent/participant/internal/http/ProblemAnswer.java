@@ -1,5 +1,6 @@
 package io.assent.participant.internal.http;
 
+import io.assent.participant.BranchRefusedException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
@@ -32,6 +33,15 @@ record ProblemAnswer(
     /** A refusal that another instance would repeat. */
     public ProblemAnswer(ProblemType type, @Nullable String detail, @Nullable TransactionId transaction) {
         this(type, detail, transaction, null);
+    }
+
+    /** Returns the problem of a refusal. */
+    static ProblemAnswer of(BranchRefusedException refusal) {
+        return new ProblemAnswer(
+                refusal.type(),
+                refusal.getMessage(),
+                refusal.transaction().orElse(null),
+                refusal.holder().orElse(null));
     }
 
     /** The same as {@link #write}, where nothing was done, so that the same request may be repeated soon. */

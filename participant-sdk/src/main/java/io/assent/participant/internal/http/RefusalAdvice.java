@@ -21,11 +21,6 @@ public final class RefusalAdvice {
     @ExceptionHandler
     public void refused(BranchRefusedException refusal, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
-        new ProblemAnswer(
-                        refusal.type(),
-                        refusal.getMessage(),
-                        refusal.transaction().orElse(null),
-                        refusal.holder().orElse(null))
-                .writeForRepetition(request, response);
+        ProblemAnswer.of(refusal).writeForRepetition(request, response);
     }
 }

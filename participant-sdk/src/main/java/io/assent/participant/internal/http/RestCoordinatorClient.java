@@ -31,6 +31,7 @@ import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,26 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 new Patience(until, ABSENCE),
                 at -> batches.send(at, new BatchRequest.Item(null, null, request, null, null)));
         return TransactionId.parse(begun.id());
+    }
+
+    @Override
+    public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
+        AtomicBoolean responseLost = new AtomicBoolean();
+        KeyedBegin begun = available("begin a transaction", Coordinators.KEYED, new Patience(until, ABSENCE), at -> {
+            try {
+                return http.begin(URI.create(at + "/v1/transactions"), request, key);
+            } catch (NoAnswerException e) {
+                responseLost.compareAndSet(false, !e.isNobodyThere() && !e.isOverloaded());
+                throw e;
+            }
+        });
+        if (!responseLost.get() || begun.created() || begun.transaction().outcome() != null) {
+            return begun;
+        }
+        // The lost request probably began it, so nobody would complete it. Aborting a real duplicate is safe too.
+        TransactionId orphan = TransactionId.parse(begun.transaction().id());
+        abort(orphan, "The response to its begin request was lost", until);
+        return new KeyedBegin(get(orphan, until), false);
     }
 
     @Override

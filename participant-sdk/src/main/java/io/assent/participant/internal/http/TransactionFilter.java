@@ -1,6 +1,8 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.AnswerPath;
+import io.assent.participant.BranchField;
+import io.assent.participant.BranchRefusedException;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.MalformedBranchFieldException;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
@@ -93,6 +96,14 @@ public final class TransactionFilter extends OncePerRequestFilter {
             TransactionContext.Scope entered = branches.enterRequest(context, answer::isCommitted);
             try {
                 chain.doFilter(request, answer);
+            } catch (ServletException | RuntimeException e) {
+                if (!(NestedExceptionUtils.getMostSpecificCause(e) instanceof BranchRefusedException refusal)
+                        || answer.isCommitted()) {
+                    throw e;
+                }
+                // No exception handler has seen it, for example because it was thrown in a servlet filter.
+                answer.reset();
+                ProblemAnswer.of(refusal).writeForRepetition(request, answer);
             } finally {
                 entered.close();
             }

@@ -20,14 +20,11 @@ import org.slf4j.LoggerFactory;
  * database is bound, the incarnations of groups that its own coordinators spoke for, and the horizons below which
  * transactions are forgotten. Kept in memory too; safe for use by several threads.
  */
-public final class DatabaseLedger implements Ledger {
+final class DatabaseLedger implements Ledger {
 
     private static final String PARTICIPANT = "participant";
     private static final String INCARNATION = "incarnation:";
     private static final String HORIZON = "horizon:";
-    private static final String SELECT = "SELECT meta_value FROM assent_meta WHERE meta_key = ?";
-    private static final String INSERT = "INSERT INTO assent_meta (meta_key, meta_value) VALUES (?, ?)";
-    private static final String RAISE = "UPDATE assent_meta SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
     private static final Pattern ID_TEXT = Pattern.compile("[0-9a-v]{" + TransactionId.TEXT_LENGTH + "}");
 
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseLedger.class);
@@ -35,11 +32,15 @@ public final class DatabaseLedger implements Ledger {
     private final String participant;
     private final LocalTransactions transactions;
     private final Dialect dialect;
+    private final String table;
+    private final String select;
     private final Set<String> incarnations = ConcurrentHashMap.newKeySet();
     private final Map<String, String> horizons = new ConcurrentHashMap<>();
 
     /** A ledger that knows nothing before {@link #open}. */
-    public DatabaseLedger(String participant, DataSource dataSource, Dialect dialect) {
+    DatabaseLedger(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
+        this.table = traits.tablePrefix() + "assent_meta";
+        this.select = "SELECT meta_value FROM " + table + " WHERE meta_key = ?";
         this.participant = participant;
         this.transactions = new LocalTransactions(dataSource, dialect);
         this.dialect = dialect;
@@ -50,12 +51,12 @@ public final class DatabaseLedger implements Ledger {
      *
      * @throws StartupRefusedException when the database belongs to another participant
      */
-    public void open() throws SQLException {
+    void open() throws SQLException {
         incarnations.addAll(all(INCARNATION));
         all(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
         put(PARTICIPANT, participant);
         String bound = transactions.run(
-                connection -> Sql.text(connection, SELECT, PARTICIPANT).orElse(""));
+                connection -> Sql.text(connection, select, PARTICIPANT).orElse(""));
         if (!participant.equals(bound)) {
             throw new StartupRefusedException(
                     "The database belongs to the participant \"" + bound + "\", not to \"" + participant
@@ -65,7 +66,7 @@ public final class DatabaseLedger implements Ledger {
     }
 
     private List<String> all(String kind) throws SQLException {
-        String query = "SELECT meta_value FROM assent_meta WHERE meta_key LIKE ?";
+        String query = "SELECT meta_value FROM " + table + " WHERE meta_key LIKE ?";
         return transactions.run(connection -> Sql.column(connection, 0, query, kind + "%"));
     }
 
@@ -73,10 +74,12 @@ public final class DatabaseLedger implements Ledger {
      * Whether the transaction is at or below a horizon that this connection sees, whichever instance stored it. A
      * horizon is stored before the rows at or below it are deleted.
      */
-    static boolean isBelowHorizon(Connection connection, TransactionId transaction) throws SQLException {
+    static boolean isBelowHorizon(Connection connection, DatabaseTraits traits, TransactionId transaction)
+            throws SQLException {
         String key = HORIZON + transaction.incarnationText();
-        return Sql.text(connection, SELECT + " AND meta_value >= ?", key, transaction.toString())
-                .isPresent();
+        String query =
+                "SELECT meta_value FROM " + traits.tablePrefix() + "assent_meta WHERE meta_key = ? AND meta_value >= ?";
+        return Sql.text(connection, query, key, transaction.toString()).isPresent();
     }
 
     @Override
@@ -118,7 +121,12 @@ public final class DatabaseLedger implements Ledger {
         try {
             String key = HORIZON + incarnation;
             put(key, horizon);
-            transactions.run(connection -> Sql.execute(connection, RAISE, horizon, key, horizon));
+            transactions.run(connection -> Sql.execute(
+                    connection,
+                    "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?",
+                    horizon,
+                    key,
+                    horizon));
         } catch (SQLException e) {
             LOG.warn("A horizon could not be noted: horizon={}", horizon, e);
             return false;
@@ -134,8 +142,10 @@ public final class DatabaseLedger implements Ledger {
     /** Inserts the pair unless the key is there. */
     private void put(String key, String value) throws SQLException {
         try {
-            transactions.run(connection ->
-                    Sql.text(connection, SELECT, key).isPresent() ? 0 : Sql.execute(connection, INSERT, key, value));
+            transactions.run(connection -> Sql.text(connection, select, key).isPresent()
+                    ? 0
+                    : Sql.execute(
+                            connection, "INSERT INTO " + table + " (meta_key, meta_value) VALUES (?, ?)", key, value));
         } catch (SQLException e) {
             if (!dialect.isDuplicateKey(e)) {
                 throw e;

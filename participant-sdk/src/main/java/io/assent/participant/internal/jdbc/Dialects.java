@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 
 /** The engines in which branches may live: those that come with the SDK, and those that others add. */
-public final class Dialects {
+final class Dialects {
 
     private Dialects() {}
 
@@ -19,7 +19,7 @@ public final class Dialects {
      *
      * @throws StartupRefusedException when there is none
      */
-    public static Dialect of(Connection connection) throws SQLException {
+    static Dialect of(Connection connection) throws SQLException {
         List<Dialect> known = SpringFactoriesLoader.forDefaultResourceLocation().load(Dialect.class);
         DatabaseMetaData database = connection.getMetaData();
         for (Dialect dialect : known) {

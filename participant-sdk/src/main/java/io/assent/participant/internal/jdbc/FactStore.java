@@ -19,27 +19,15 @@ import org.slf4j.LoggerFactory;
  * The rows of a participant's branches in its own database (section 1.7 of the protocol rules): F2, inserted inside the
  * branch and so visible if and only if it committed, and F3, the tombstone. Both have the same key, so that a database
  * holds at most one of them. F4, in a table of its own: that the decision is commit, and for whom. Safe for use by several threads.
- *
- * <p>Test code that halts the process before or after a durable step subclasses this: each public method is one step.
  */
-public class FactStore {
+final class FactStore {
 
     /** How long the key of a row is waited for: as long as this, another connection of the branch holds it. */
     private static final Duration KEY_WAIT = Duration.ofSeconds(1);
 
-    private static final String INSERT =
-            "INSERT INTO assent_branch (transaction_id, participant, fact) VALUES (?, ?, ?)";
-    private static final String SELECT = "SELECT fact FROM assent_branch WHERE transaction_id = ? AND participant = ?";
-
-    private static final String INSERT_KNOWN =
-            "INSERT INTO assent_known (transaction_id, participant, members) VALUES (?, ?, ?)";
-    private static final String COMPLETE_KNOWN =
-            "UPDATE assent_known SET members = ?" + " WHERE transaction_id = ? AND participant = ? AND members = ''";
-    private static final String SELECT_KNOWN =
-            "SELECT members FROM assent_known WHERE transaction_id = ? AND participant = ?";
     private static final int DELETED_AT_ONCE = 500;
 
-    private static final List<String> TABLES = List.of("assent_branch", "assent_known");
+    private static final String BY_KEY = " WHERE transaction_id = ? AND participant = ?";
 
     private static final Logger LOG = LoggerFactory.getLogger(FactStore.class);
 
@@ -54,13 +42,19 @@ public class FactStore {
     private final String participant;
     private final Dialect dialect;
     private final LocalTransactions transactions;
+    private final DatabaseTraits traits;
+    private final String branchTable;
+    private final String knownTable;
 
     /**
      * The rows of one participant.
      *
-     * @param dataSource the application's pool; never one whose connections belong to branches
+     * @param dataSource provides connections that belong to no branch
      */
-    public FactStore(String participant, DataSource dataSource, Dialect dialect) {
+    FactStore(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
+        this.traits = traits;
+        this.branchTable = traits.tablePrefix() + "assent_branch";
+        this.knownTable = traits.tablePrefix() + "assent_known";
         this.participant = participant;
         this.dialect = dialect;
         this.transactions = new LocalTransactions(dataSource, dialect);
@@ -72,7 +66,7 @@ public class FactStore {
      *
      * @return why it could not be inserted, or empty
      */
-    public Optional<Obstacle> insertInside(Connection branch, TransactionId transaction) {
+    Optional<Obstacle> insertInside(Connection branch, TransactionId transaction) {
         try {
             insert(branch, transaction, "C");
             return isBelowHorizonOnceInserted(branch, transaction) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
@@ -95,7 +89,7 @@ public class FactStore {
      */
     private boolean isBelowHorizonOnceInserted(Connection connection, TransactionId transaction) throws SQLException {
         return dialect.seesLatest(connection.getTransactionIsolation())
-                ? DatabaseLedger.isBelowHorizon(connection, transaction)
+                ? DatabaseLedger.isBelowHorizon(connection, traits, transaction)
                 : isForgotten(transaction);
     }
 
@@ -114,16 +108,21 @@ public class FactStore {
      * Whether the row F2 stands in the transaction of this connection: all its work does then (rule P10). The row is read
      * last: PostgreSQL prepares a transaction that an error has ended without a word, and rolls it back.
      */
-    public boolean isInside(Connection branch, TransactionId transaction) throws SQLException {
-        return dialect.hasUncommittedChanges(branch)
-                && select(branch, transaction).isPresent();
+    boolean isInside(Connection branch, TransactionId transaction) throws SQLException {
+        String condition = traits.intactCondition();
+        if (condition == null) {
+            return dialect.hasUncommittedChanges(branch)
+                    && row(branch, transaction).isPresent();
+        }
+        String query = "SELECT fact FROM " + branchTable + BY_KEY + " AND " + condition;
+        return Sql.text(branch, query, transaction.toString(), participant).isPresent();
     }
 
     /**
      * Inserts the tombstone F3 in a transaction of its own; durable when it returns. At or below a horizon that the
      * database holds none is written (rule P7): the row that the branch may have had is deleted.
      */
-    public TombstoneResult writeTombstone(TransactionId transaction) {
+    TombstoneResult writeTombstone(TransactionId transaction) {
         try {
             return transactions.run(connection -> insertTombstone(connection, transaction));
         } catch (SQLException e) {
@@ -135,7 +134,7 @@ public class FactStore {
     private TombstoneResult insertTombstone(Connection connection, TransactionId transaction) throws SQLException {
         try {
             insert(connection, transaction, "A");
-            if (DatabaseLedger.isBelowHorizon(connection, transaction)) {
+            if (DatabaseLedger.isBelowHorizon(connection, traits, transaction)) {
                 connection.rollback();
                 return TombstoneResult.UNKNOWN;
             }
@@ -149,7 +148,7 @@ public class FactStore {
             if (held) {
                 return TombstoneResult.KEY_HELD;
             }
-            return select(connection, transaction)
+            return row(connection, transaction)
                     .map(row -> row == Row.COMMITTED ? TombstoneResult.COMMITTED : TombstoneResult.STANDS)
                     .orElse(TombstoneResult.UNKNOWN);
         }
@@ -160,11 +159,17 @@ public class FactStore {
      *
      * @param members the members of the decision, empty where they are not known
      */
-    public boolean writeKnown(TransactionId transaction, List<Member> members) {
+    boolean writeKnown(TransactionId transaction, List<Member> members) {
         try {
             return transactions.run(connection -> {
                 String known = KnownMembers.write(members);
-                dialect.insert(connection, KEY_WAIT, INSERT_KNOWN, transaction.toString(), participant, known);
+                dialect.insert(
+                        connection,
+                        KEY_WAIT,
+                        "INSERT INTO " + knownTable + " (transaction_id, participant, members) VALUES (?, ?, ?)",
+                        transaction.toString(),
+                        participant,
+                        known);
                 return true;
             });
         } catch (SQLException e) {
@@ -179,8 +184,12 @@ public class FactStore {
     /** It was written before, perhaps without members, which a look-up does not tell. */
     private boolean completeKnown(TransactionId transaction, String members) {
         try {
-            transactions.run(connection ->
-                    Sql.execute(connection, COMPLETE_KNOWN, members, transaction.toString(), participant));
+            transactions.run(connection -> Sql.execute(
+                    connection,
+                    "UPDATE " + knownTable + " SET members = ?" + BY_KEY + " AND members = ''",
+                    members,
+                    transaction.toString(),
+                    participant));
             return true;
         } catch (SQLException e) {
             warn("Members could not be added to a decision", transaction, e);
@@ -193,8 +202,9 @@ public class FactStore {
      *
      * @throws SQLException when it cannot be read now
      */
-    public Optional<List<Member>> known(TransactionId transaction) throws SQLException {
-        return transactions.read(connection -> Sql.text(connection, SELECT_KNOWN, transaction.toString(), participant)
+    Optional<List<Member>> known(TransactionId transaction) throws SQLException {
+        return transactions.read(connection -> Sql.text(
+                        connection, "SELECT members FROM " + knownTable + BY_KEY, transaction.toString(), participant)
                 .map(KnownMembers::read));
     }
 
@@ -204,7 +214,7 @@ public class FactStore {
      * @throws SQLException when it cannot be read now
      */
     Optional<Row> row(TransactionId transaction) throws SQLException {
-        return transactions.read(connection -> select(connection, transaction));
+        return transactions.read(connection -> row(connection, transaction));
     }
 
     /**
@@ -212,8 +222,8 @@ public class FactStore {
      *
      * @throws SQLException when that cannot be read now
      */
-    public boolean isForgotten(TransactionId transaction) throws SQLException {
-        return transactions.read(connection -> DatabaseLedger.isBelowHorizon(connection, transaction));
+    boolean isForgotten(TransactionId transaction) throws SQLException {
+        return transactions.read(connection -> DatabaseLedger.isBelowHorizon(connection, traits, transaction));
     }
 
     /**
@@ -222,11 +232,11 @@ public class FactStore {
      * @param horizon upper bound of forgotten ids, 40 characters
      * @throws SQLException when they could not be deleted now
      */
-    public int forget(String horizon) throws SQLException {
+    int forget(String horizon) throws SQLException {
         String first = horizon.substring(0, TransactionId.INCARNATION_TEXT_LENGTH)
                 + "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
         int deleted = 0;
-        for (String table : TABLES) {
+        for (String table : List.of(branchTable, knownTable)) {
             int some;
             do {
                 some = transactions.run(connection -> deleteSome(connection, table, first, horizon));
@@ -252,11 +262,18 @@ public class FactStore {
     }
 
     private void insert(Connection connection, TransactionId transaction, String fact) throws SQLException {
-        dialect.insert(connection, KEY_WAIT, INSERT, transaction.toString(), participant, fact);
+        dialect.insert(
+                connection,
+                KEY_WAIT,
+                "INSERT INTO " + branchTable + " (transaction_id, participant, fact) VALUES (?, ?, ?)",
+                transaction.toString(),
+                participant,
+                fact);
     }
 
-    private Optional<Row> select(Connection connection, TransactionId transaction) throws SQLException {
-        return Sql.text(connection, SELECT, transaction.toString(), participant)
+    /** Returns the row of the branch as this connection sees it. */
+    Optional<Row> row(Connection connection, TransactionId transaction) throws SQLException {
+        return Sql.text(connection, "SELECT fact FROM " + branchTable + BY_KEY, transaction.toString(), participant)
                 .map(fact -> "C".equals(fact) ? Row.COMMITTED : Row.ABORTED);
     }
 

@@ -7,7 +7,7 @@ import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
 /** Objects that stand for a JDBC object of the driver and see what is called on it. */
-public final class JdbcProxies {
+final class JdbcProxies {
 
     private JdbcProxies() {}
 
@@ -17,7 +17,7 @@ public final class JdbcProxies {
      * @param target what it stands for
      * @param calls does what is called on it
      */
-    public static <T> T of(Class<T> type, Object target, InvocationHandler calls) {
+    static <T> T of(Class<T> type, Object target, InvocationHandler calls) {
         InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
             case "equals" -> proxy == args[0];
             case "hashCode" -> System.identityHashCode(proxy);
@@ -29,7 +29,7 @@ public final class JdbcProxies {
     }
 
     /** Passes a call on, and throws what it throws. */
-    public static @Nullable Object pass(Object target, Method method, Object @Nullable [] args) throws Throwable {
+    static @Nullable Object pass(Object target, Method method, Object @Nullable [] args) throws Throwable {
         try {
             return method.invoke(target, args);
         } catch (InvocationTargetException e) {

@@ -49,9 +49,24 @@ final class MySqlDialect extends MySqlFamily {
         return prepared;
     }
 
+    /** MySQL ignores an optimizer hint for this variable, so it is set for the session and then restored. */
     @Override
     public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
-        String hint = "INSERT /*+ SET_VAR(innodb_lock_wait_timeout = " + wholeSeconds(atMost) + ") */";
-        Sql.execute(connection, insert.replaceFirst("(?i)^INSERT", hint), values);
+        String restore = "SET SESSION innodb_lock_wait_timeout = @assent_lock_wait_timeout";
+        Sql.execute(
+                connection,
+                "SET @assent_lock_wait_timeout = @@SESSION.innodb_lock_wait_timeout,"
+                        + " SESSION innodb_lock_wait_timeout = " + wholeSeconds(atMost));
+        try {
+            Sql.execute(connection, insert, values);
+        } catch (SQLException failure) {
+            try {
+                Sql.execute(connection, restore);
+            } catch (SQLException e) {
+                failure.addSuppressed(e);
+            }
+            throw failure;
+        }
+        Sql.execute(connection, restore);
     }
 }

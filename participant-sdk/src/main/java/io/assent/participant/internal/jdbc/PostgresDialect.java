@@ -58,13 +58,19 @@ final class PostgresDialect implements Dialect {
         return Prepared.FREE;
     }
 
-    /** One round trip. When the INSERT fails, its transaction ends with the limit, and nothing can be put back. */
+    /**
+     * Takes one round trip. The session's own lock timeout is kept in a custom parameter meanwhile. If the INSERT
+     * fails, the transaction ends and the limit with it.
+     */
     @Override
     public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
         Sql.execute(
                 connection,
-                (acknowledgesEarly ? "SET LOCAL synchronous_commit TO on; " : "") + "SET LOCAL lock_timeout = "
-                        + atMost.toMillis() + "; " + insert + "; SET LOCAL lock_timeout TO DEFAULT",
+                (acknowledgesEarly ? "SET LOCAL synchronous_commit TO on; " : "")
+                        + "SELECT set_config('assent.lock_timeout', current_setting('lock_timeout'), true),"
+                        + " set_config('lock_timeout', '" + atMost.toMillis() + "', true); "
+                        + insert
+                        + "; SELECT set_config('lock_timeout', current_setting('assent.lock_timeout'), true)",
                 values);
     }
 

@@ -27,7 +27,7 @@ public enum Schema {
      *
      * @throws StartupRefusedException when they could not be created, or are not there
      */
-    public void apply(DataSource dataSource, Dialect dialect) throws SQLException {
+    void apply(DataSource dataSource, Dialect dialect) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             switch (this) {
                 case CREATE -> create(connection, dialect);
@@ -61,7 +61,7 @@ public enum Schema {
     }
 
     /** Whether the tables are there: a participant has used the database before, or a tool has made it ready for one. */
-    public static boolean isIn(DataSource dataSource) throws SQLException {
+    static boolean isIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             boolean found = isThere(connection);
             rollBack(connection);

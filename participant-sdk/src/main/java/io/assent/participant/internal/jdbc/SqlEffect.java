@@ -1,5 +1,7 @@
 package io.assent.participant.internal.jdbc;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -9,7 +11,7 @@ import java.util.regex.Pattern;
  * What SQL does to the database, as far as its text tells: a function or a view that changes something looks as if it
  * read. Where the text leaves room, it is taken for a change.
  */
-public enum SqlEffect {
+enum SqlEffect {
     /** It changes nothing. */
     READS,
     /** It changes no row and locks none: it takes numbers from a sequence, or sets up the session. */
@@ -33,9 +35,24 @@ public enum SqlEffect {
             Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + REST, Pattern.DOTALL);
 
     /** What all statements of this text do. */
-    public static SqlEffect of(String sql) {
+    static SqlEffect of(String sql) {
         SqlEffect effect = new Reader(STANDARD.matcher(sql)).read();
         return sql.contains("\\'") ? worse(effect, new Reader(WITH_ESCAPES.matcher(sql)).read()) : effect;
+    }
+
+    /** Returns the first word of each statement in the text, in upper case. */
+    static List<String> keywords(String sql) {
+        List<String> keywords = new ArrayList<>();
+        boolean several = sql.indexOf(';') >= 0;
+        boolean atStart = true;
+        for (Matcher tokens = STANDARD.matcher(sql); (atStart || several) && tokens.find(); ) {
+            String word = tokens.group("word");
+            if (word != null && atStart) {
+                keywords.add(word.toUpperCase(Locale.ROOT));
+            }
+            atStart = ";".equals(tokens.group()) || atStart && word == null;
+        }
+        return keywords;
     }
 
     private static SqlEffect worse(SqlEffect one, SqlEffect other) {

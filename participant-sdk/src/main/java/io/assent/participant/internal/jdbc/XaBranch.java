@@ -52,6 +52,21 @@ final class XaBranch implements ResourceBranch {
         if (closed.isPresent()) {
             return closed;
         }
+        limitOwnCalls();
+        Optional<Obstacle> obstacle = insertRow(opening);
+        if (lease != null) {
+            lease.session().networkTimeout().allowUntil(opening.until());
+        }
+        return obstacle;
+    }
+
+    private void limitOwnCalls() {
+        if (lease != null) {
+            lease.session().networkTimeout().limitOwnCalls();
+        }
+    }
+
+    private Optional<Obstacle> insertRow(Opening opening) {
         boolean needsRow = opening.insertRow() || !database.dialect().knowsUncommittedChanges();
         if (!needsRow || rowInserted) {
             return Optional.empty();
@@ -101,10 +116,12 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public boolean isIntact() {
+        limitOwnCalls();
         try {
             return !rowInserted || database.facts().isInside(connection(), xid.transaction());
         } catch (SQLException e) {
             LOG.info("A branch is taken for broken: transaction={} cause={}", xid.transaction(), e.getMessage());
+            objection = e.getMessage();
             return false;
         }
     }
@@ -125,7 +142,7 @@ final class XaBranch implements ResourceBranch {
             return leaveReadOnly(open);
         }
         if (!isIntact()) {
-            return refuse("an error or a statement inside it has undone its work, or ended it");
+            return refuse(notIntact());
         }
         try {
             endWork(open, XAResource.TMSUCCESS);
@@ -133,6 +150,11 @@ final class XaBranch implements ResourceBranch {
             return refuse(words("XA end", e), e);
         }
         return prepare(open);
+    }
+
+    private String notIntact() {
+        return "an error or a statement inside it has undone its work, or ended it"
+                + (objection == null ? "" : ": " + objection);
     }
 
     private PrepareResult prepare(XaLease open) {
@@ -156,6 +178,7 @@ final class XaBranch implements ResourceBranch {
 
     /** A branch declared read-only has no row, so it could not prove a commit: it may not have written. */
     private PrepareResult leaveReadOnly(XaLease open) {
+        limitOwnCalls();
         try {
             if (database.dialect().hasUncommittedChanges(open.connection())) {
                 return refuse("it wrote although every method in it was declared read-only");
@@ -204,13 +227,16 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public boolean commitOnePhase() {
+        objection = null;
         XaLease held = lease;
-        return held != null
-                && isIntact()
-                && end(held, resource -> {
-                    endWork(held, XAResource.TMSUCCESS);
-                    resource.commit(xid, true);
-                });
+        if (held == null || !isIntact()) {
+            objection = notIntact();
+            return false;
+        }
+        return end(held, resource -> {
+            endWork(held, XAResource.TMSUCCESS);
+            resource.commit(xid, true);
+        });
     }
 
     @Override
@@ -302,6 +328,7 @@ final class XaBranch implements ResourceBranch {
             call.on(held.session().resource());
         } catch (XAException e) {
             LOG.warn("A branch could not be ended: transaction={} code={}", xid.transaction(), e.errorCode, e);
+            objection = words("XA completion", e);
             return false;
         }
         release(held);

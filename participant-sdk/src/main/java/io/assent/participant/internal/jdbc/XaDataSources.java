@@ -1,14 +1,16 @@
 package io.assent.participant.internal.jdbc;
 
-import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
 import io.assent.participant.StartupRefusedException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import javax.sql.XADataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -19,40 +21,50 @@ import org.springframework.boot.jdbc.DatabaseDriver;
 import org.springframework.util.ClassUtils;
 
 /** Builds the XA data source of the database behind the application's pool. */
-public final class XaDataSources {
+final class XaDataSources {
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaDataSources.class);
 
     private XaDataSources() {}
 
-    /** The application's pool behind its data source, or null when that is none of HikariCP's. */
-    public static @Nullable HikariDataSource pool(DataSource dataSource) {
-        try {
-            return dataSource.isWrapperFor(HikariDataSource.class) ? dataSource.unwrap(HikariDataSource.class) : null;
-        } catch (SQLException e) {
-            throw new IllegalStateException("A data source could not be asked what it wraps", e);
+    /**
+     * Returns a supplier of XA data sources that connect like the pool, with its credentials at the time of the call.
+     *
+     * @param name the bean name of the data source, for messages
+     * @param loginTimeout applies unless the URL sets one
+     * @throws StartupRefusedException if the URL or the driver's XA data source is unknown
+     */
+    static Supplier<XADataSource> like(PoolSettings pool, String name, Duration loginTimeout) {
+        String url = pool.url();
+        String type = url == null ? null : typeFor(pool.driver(), url);
+        if (url == null || type == null) {
+            throw new StartupRefusedException(
+                    "Unable to open XA connections for the data source \"" + name + "\": "
+                            + (url == null
+                                    ? "it is not a HikariCP, Tomcat JDBC or DBCP2 pool with a JDBC URL."
+                                    : "no XA data source is known for " + url.replaceAll("[;?].*", "") + "."),
+                    "Use one of these pools with spring.datasource.url. Otherwise define two beans for the same"
+                            + " database: your javax.sql.DataSource, marked @Primary, and the driver's"
+                            + " javax.sql.XADataSource.");
         }
+        Class<?> xaType = ClassUtils.resolveClassName(type, null);
+        String fullUrl = JdbcUrl.with(url, pool.properties(), type);
+        return () -> {
+            XADataSource created = BeanUtils.instantiateClass(xaType, XADataSource.class);
+            bind(created, fullUrl, pool.credentials().get());
+            limitLogin(created, loginTimeout);
+            return created;
+        };
     }
 
-    /**
-     * An XA data source for the same database and user, which connects as the pool does.
-     *
-     * @param name of the data source, for people
-     * @throws StartupRefusedException when it cannot be told which
-     */
-    public static XADataSource like(DataSource dataSource, String name) {
-        HikariDataSource pool = pool(dataSource);
-        String url = pool == null ? null : pool.getJdbcUrl();
-        String type = pool == null || url == null ? null : typeFor(pool.getDriverClassName(), url);
-        if (pool == null || url == null || type == null) {
-            throw new StartupRefusedException(
-                    "It cannot be told how to open XA connections to the database of the data source \""
-                            + name + "\""
-                            + (url == null ? "." : " (" + url.replaceAll("[;?].*", "") + ")."),
-                    "Define a bean of type javax.sql.XADataSource for the same database, or configure the data source"
-                            + " by spring.datasource.url.");
+    private static void limitLogin(XADataSource dataSource, Duration timeout) {
+        try {
+            if (dataSource.getLoginTimeout() == 0) {
+                dataSource.setLoginTimeout((int) Math.max(1, timeout.toSeconds()));
+            }
+        } catch (SQLException e) {
+            LOG.debug("The driver does not support a login timeout", e);
         }
-        XADataSource made = BeanUtils.instantiateClass(ClassUtils.resolveClassName(type, null), XADataSource.class);
-        bind(made, JdbcUrl.with(url, pool.getDataSourceProperties(), type), pool.getCredentials());
-        return made;
     }
 
     /** That of the driver which the pool uses: those of MariaDB and MySQL may take each other's place. */

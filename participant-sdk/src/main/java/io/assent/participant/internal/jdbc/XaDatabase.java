@@ -21,7 +21,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 
 /** A database whose branches are XA branches, with its facts in itself. */
-public final class XaDatabase implements BranchResource {
+final class XaDatabase implements BranchResource {
 
     /** How long a server may take to notice that the connection of a prepared branch is closed. */
     private static final Duration DETACHING = Duration.ofSeconds(2);
@@ -36,7 +36,7 @@ public final class XaDatabase implements BranchResource {
     private final Dialect dialect;
 
     /** The database of this participant. */
-    public XaDatabase(String participant, XaPool pool, FactStore facts, Dialect dialect) {
+    XaDatabase(String participant, XaPool pool, FactStore facts, Dialect dialect) {
         this.participant = participant;
         this.pool = pool;
         this.facts = facts;
@@ -48,7 +48,7 @@ public final class XaDatabase implements BranchResource {
      *
      * @throws StartupRefusedException when prepared branches cannot be listed
      */
-    public void requireRecovery() {
+    void requireRecovery() {
         try {
             prepared();
         } catch (DataAccessException e) {
@@ -94,25 +94,28 @@ public final class XaDatabase implements BranchResource {
         try {
             XaLease spare = pool.borrowSpare();
             try {
-                return prepared(spare.session().resource(), wanted);
-            } finally {
+                Set<TransactionId> prepared = prepared(spare, wanted);
                 spare.giveBack();
+                return prepared;
+            } catch (SQLException | XAException e) {
+                spare.discard();
+                throw e;
             }
         } catch (SQLException | XAException e) {
             throw new DataAccessResourceFailureException("The prepared branches could not be listed", e);
         }
     }
 
-    private Set<TransactionId> prepared(XAResource resource, Predicate<TransactionId> wanted)
+    private Set<TransactionId> prepared(XaLease spare, Predicate<TransactionId> wanted)
             throws SQLException, XAException {
         try {
             return dialect
                     .listPrepared(
-                            resource,
+                            spare.session().resource(),
                             xid -> BranchXid.transactionOf(xid, participant)
                                     .filter(wanted)
                                     .isPresent(),
-                            xid -> facts.row(TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                            xid -> facts.row(spare.connection(), TransactionId.ofBytes(xid.getGlobalTransactionId()))
                                     .isPresent())
                     .stream()
                     .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))

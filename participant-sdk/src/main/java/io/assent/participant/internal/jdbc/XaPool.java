@@ -10,18 +10,19 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
 import javax.sql.XADataSource;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The XA sessions of a participant: a second pool beside the application's. Besides those for branches there are
- * {@value #SPARES} for recovery, so that decisions can be carried out while every other session waits for one.
+ * {@value #SPARES} for recovery and the participant's tables, so that decisions can be carried out while every other session waits for one.
  */
-public final class XaPool implements AutoCloseable {
+final class XaPool implements AutoCloseable {
 
-    private static final int SPARES = 2;
+    private static final int SPARES = 4;
 
     private static final Logger LOG = LoggerFactory.getLogger(XaPool.class);
 
@@ -33,44 +34,43 @@ public final class XaPool implements AutoCloseable {
     private final AtomicInteger lent = new AtomicInteger();
 
     /**
-     * A pool that opens its first connection when it is needed.
+     * Creates a pool that opens its first connection on demand.
      *
-     * @param dialect of the database
-     * @param name for logs and metrics
+     * @param name the name in logs and metrics
      * @param branches how many branches may have a session at once, 1 or more
-     * @param wait how long a free session is waited for, at most
-     * @param like the application's pool, whose connections begin with the same schema and settings; null for none
+     * @param like the settings of the application's pool
+     * @param timeout the time limit of XA calls and of the SDK's own statements
      */
-    public XaPool(
-            XADataSource xaDataSource,
+    XaPool(
+            Supplier<XADataSource> xaDataSource,
             Dialect dialect,
             String name,
             int branches,
-            Duration wait,
-            @Nullable HikariConfig like) {
+            PoolSettings like,
+            Duration timeout) {
         this.dialect = dialect;
         this.branches = branches;
-        this.wait = wait;
+        this.wait = like.maxWait();
         this.branchPermits = new Semaphore(branches, true);
         HikariConfig config = new HikariConfig();
-        config.setDataSource(new XaSessionSource(xaDataSource, dialect));
+        config.setDataSource(new XaSessionSource(xaDataSource, dialect, like.initSql(), timeout));
         config.setPoolName(name);
         config.setMaximumPoolSize(branches + SPARES);
         config.setMinimumIdle(1);
         config.setConnectionTimeout(wait.toMillis());
         config.setInitializationFailTimeout(-1);
         config.setLeakDetectionThreshold(0); // A prepared branch keeps its session as long as the decision takes.
-        if (like != null) {
-            config.setConnectionInitSql(like.getConnectionInitSql());
-            config.setCatalog(like.getCatalog());
-            config.setSchema(like.getSchema());
-            config.setTransactionIsolation(like.getTransactionIsolation());
-        }
+        like.copy().accept(config);
         this.pool = new HikariDataSource(config);
     }
 
+    /** Returns the pool as a source of connections for the SDK's own local transactions. */
+    DataSource spares() {
+        return pool;
+    }
+
     /** How many branches may have a session at once. */
-    public int branches() {
+    int branches() {
         return branches;
     }
 
@@ -100,7 +100,14 @@ public final class XaPool implements AutoCloseable {
 
     /** A session for recovery: to list, commit or roll back what was prepared on another one. */
     XaLease borrowSpare() throws SQLException {
-        return lease(() -> {});
+        XaLease spare = lease(() -> {});
+        try {
+            spare.session().restoreAutoCommit();
+            return spare;
+        } catch (SQLException e) {
+            spare.discard();
+            throw e;
+        }
     }
 
     private XaLease lease(Runnable released) throws SQLException {

@@ -5,6 +5,7 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.sql.XAConnection;
@@ -14,6 +15,8 @@ import javax.transaction.xa.Xid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * One XA connection of the pool. JDBC on it is guarded: while a branch is associated, nothing that is called on the
@@ -30,7 +33,9 @@ final class XaSession {
     private final Connection handle;
     private final Connection connection;
     private final ReentrantLock lock = new ReentrantLock();
+    private final NetworkTimeout networkTimeout;
     private volatile boolean inBranch;
+    private boolean autoCommitOff;
     private boolean promised;
     private boolean closed;
     private boolean closeWanted;
@@ -41,13 +46,18 @@ final class XaSession {
     /** Isolation level of the session, {@link Connection#TRANSACTION_NONE} while it is not known. */
     private int isolation = Connection.TRANSACTION_NONE;
 
-    /** Takes over the XA connection. */
-    XaSession(XAConnection xaConnection, Dialect dialect) throws SQLException {
+    /**
+     * Takes over the XA connection.
+     *
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     */
+    XaSession(XAConnection xaConnection, Dialect dialect, Duration timeout) throws SQLException {
         this.xaConnection = xaConnection;
         this.dialect = dialect;
         this.resource = xaConnection.getXAResource();
         this.handle = xaConnection.getConnection();
         this.connection = JdbcProxies.of(Connection.class, handle, this::invoke);
+        this.networkTimeout = new NetworkTimeout(handle, timeout);
     }
 
     /** The session behind a connection of the pool. */
@@ -60,17 +70,25 @@ final class XaSession {
         return connection;
     }
 
-    /** The session's XA interface. */
+    /** Returns the session's XA interface, whose calls have a time limit. */
     XAResource resource() {
+        networkTimeout.limitOwnCalls();
         return resource;
+    }
+
+    /** Returns the network timeout of the session. */
+    NetworkTimeout networkTimeout() {
+        return networkTimeout;
     }
 
     /** Starts a branch: from now on nothing that is called on the {@link #connection} ends it. */
     void begin(Xid branch) throws XAException, SQLException {
-        if (dialect.needsAutoCommitOff()) {
+        // The drivers of MariaDB and MySQL can reconnect, and would then commit each further statement by itself.
+        if (!autoCommitOff && (dialect.needsAutoCommitOff() || dialect instanceof MySqlFamily)) {
             handle.setAutoCommit(false);
+            autoCommitOff = true;
         }
-        resource.start(branch, XAResource.TMNOFLAGS);
+        resource().start(branch, XAResource.TMNOFLAGS);
         inBranch = true;
     }
 
@@ -81,14 +99,38 @@ final class XaSession {
      */
     boolean leave() {
         inBranch = false;
+        networkTimeout.limitOwnCalls();
+        clearGlobalTransaction();
         try {
+            // On MariaDB and MySQL this costs a round trip, and the next branch would need another one.
             if (dialect.needsAutoCommitOff()) {
-                handle.setAutoCommit(true);
+                restoreAutoCommit();
             }
             return true;
         } catch (SQLException e) {
             LOG.debug("A connection is not used again", e);
             return false;
+        }
+    }
+
+    /**
+     * MySQL detaches a branch at prepare, but Connector/J rejects local transactions until the same connection has
+     * committed or rolled one back.
+     */
+    private void clearGlobalTransaction() {
+        Method setter = dialect instanceof MySqlDialect
+                ? ClassUtils.getMethodIfAvailable(handle.getClass(), "setInGlobalTx", boolean.class)
+                : null;
+        if (setter != null) {
+            ReflectionUtils.invokeMethod(setter, handle, false);
+        }
+    }
+
+    /** Prepares a session without a branch for ordinary statements. */
+    void restoreAutoCommit() throws SQLException {
+        if (autoCommitOff && !inBranch) {
+            handle.setAutoCommit(true);
+            autoCommitOff = false;
         }
     }
 
@@ -180,7 +222,14 @@ final class XaSession {
                 yield null;
             }
             case "unwrap", "isWrapperFor" -> wrapped(method, args);
-            case "getAutoCommit" -> inBranch ? false : pass(method, args);
+            case "getAutoCommit" -> {
+                restoreAutoCommit();
+                yield inBranch ? false : pass(method, args);
+            }
+            case "createStatement", "prepareStatement" -> {
+                restoreAutoCommit();
+                yield pass(method, args);
+            }
             case "commit", "setAutoCommit", "setReadOnly" -> inBranch ? null : pass(method, args);
             case "setSavepoint" -> inBranch ? setSavepoint(args) : pass(method, args);
             case "rollback" -> inBranch ? rollBackTo(args) : pass(method, args);

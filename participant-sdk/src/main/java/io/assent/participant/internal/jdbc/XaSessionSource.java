@@ -4,6 +4,9 @@ import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
 import javax.sql.XAConnection;
 import javax.sql.XADataSource;
 import org.springframework.jdbc.datasource.AbstractDataSource;
@@ -11,19 +14,33 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 /** Opens XA connections for a pool that knows only JDBC: each connection is the proxy of an {@link XaSession}. */
 final class XaSessionSource extends AbstractDataSource {
 
-    private final XADataSource xaDataSource;
+    private final Supplier<XADataSource> xaDataSource;
     private final Dialect dialect;
+    private final List<String> initSql;
+    private final Duration timeout;
 
-    XaSessionSource(XADataSource xaDataSource, Dialect dialect) {
+    /**
+     * Creates the source.
+     *
+     * @param xaDataSource called for every new connection, so that it can use the current credentials
+     * @param timeout the time limit of the SDK's own calls
+     */
+    XaSessionSource(Supplier<XADataSource> xaDataSource, Dialect dialect, List<String> initSql, Duration timeout) {
         this.xaDataSource = xaDataSource;
         this.dialect = dialect;
+        this.initSql = initSql;
+        this.timeout = timeout;
     }
 
     @Override
     public Connection getConnection() throws SQLException {
-        XAConnection opened = dialect.guard().xaConnection(xaDataSource.getXAConnection());
+        XAConnection opened = dialect.guard().xaConnection(xaDataSource.get().getXAConnection());
         try {
-            return new XaSession(opened, dialect).connection();
+            Connection connection = new XaSession(opened, dialect, timeout).connection();
+            for (String statement : initSql) {
+                Sql.execute(connection, statement);
+            }
+            return connection;
         } catch (SQLException e) {
             opened.close();
             throw e;

@@ -1,7 +1,8 @@
 package io.assent.participant.internal.branch;
 
+import io.assent.participant.Applications;
+import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
-import io.assent.participant.internal.http.BranchHeaders;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import java.io.IOException;
@@ -32,12 +33,6 @@ import org.springframework.web.context.request.ServletRequestAttributes;
 final class Bank implements AutoCloseable {
 
     static final String ID = "bank-a";
-
-    static final String NO_SECURITY = "org.springframework.boot.security.autoconfigure.SecurityAutoConfiguration,"
-            + "org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration,"
-            + "org.springframework.boot.security.autoconfigure.web.servlet.ServletWebSecurityAutoConfiguration,"
-            + "org.springframework.boot.security.autoconfigure.web.servlet.SecurityFilterAutoConfiguration,"
-            + "org.springframework.boot.security.autoconfigure.actuate.web.servlet.ManagementWebSecurityAutoConfiguration";
 
     private final FakeCoordinator coordinator;
     private final String database;
@@ -74,7 +69,7 @@ final class Bank implements AutoCloseable {
                 Map.entry("spring.datasource.username", "sa"),
                 Map.entry("spring.jpa.hibernate.ddl-auto", "update"),
                 Map.entry("spring.flyway.enabled", "false"),
-                Map.entry("spring.autoconfigure.exclude", NO_SECURITY),
+                Map.entry("spring.autoconfigure.exclude", Applications.NO_SECURITY),
                 Map.entry("spring.main.banner-mode", "off"),
                 Map.entry("logging.level.root", "warn"),
                 Map.entry("spring.jpa.open-in-view", "true"),
@@ -139,7 +134,7 @@ final class Bank implements AutoCloseable {
 
         List<BranchMember> members() {
             List<String> lines = http.headers().allValues("Assent-Branch");
-            return lines.isEmpty() ? List.of() : BranchHeaders.read(lines);
+            return lines.isEmpty() ? List.of() : BranchField.read(lines);
         }
 
         Member member() {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Watchdog;
-import io.assent.participant.internal.http.BranchHeaders;
+import io.assent.participant.BranchField;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import java.io.BufferedReader;
@@ -101,7 +101,7 @@ final class BankProcess implements AutoCloseable {
     }
 
     static Member member(HttpResponse<String> answer) {
-        return BranchHeaders.read(answer.headers().allValues("Assent-Branch"))
+        return BranchField.read(answer.headers().allValues("Assent-Branch"))
                 .getFirst()
                 .member();
     }

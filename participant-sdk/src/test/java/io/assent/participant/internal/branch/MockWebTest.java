@@ -2,6 +2,7 @@ package io.assent.participant.internal.branch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.Applications;
 import io.assent.protocol.TransactionId;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
             "assent.participant.id=bank-a",
             "spring.datasource.url=jdbc:h2:mem:mock",
             "spring.jpa.hibernate.ddl-auto=update",
-            "spring.autoconfigure.exclude=" + Bank.NO_SECURITY,
+            "spring.autoconfigure.exclude=" + Applications.NO_SECURITY,
             "spring.main.banner-mode=off",
             "logging.level.root=warn"
         })

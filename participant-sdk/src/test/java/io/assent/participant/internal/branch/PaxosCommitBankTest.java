@@ -38,6 +38,10 @@ class PaxosCommitBankTest {
     private static final String FAST = "assent.participant.lookup.after=200ms";
     private static final String SLOW = "assent.participant.lookup.after=1h";
     private static final String SLOWEST = "assent.participant.lookup.longest=1h";
+
+    /** An acceptor that responds slowly on a busy machine must not be taken for one that is gone. */
+    private static final String PATIENT = "assent.participant.direct-vote-timeout=60s";
+
     private static final long TERM = 3;
     private static final Duration SOON = Duration.ofSeconds(90);
 
@@ -65,7 +69,8 @@ class PaxosCommitBankTest {
         return Bank.start(
                 coordinator,
                 folder,
-                Stream.concat(Stream.of(SLOW, SLOWEST), Stream.of(settings)).toArray(String[]::new));
+                Stream.concat(Stream.of(SLOW, SLOWEST, PATIENT), Stream.of(settings))
+                        .toArray(String[]::new));
     }
 
     private Member work(Bank bank) {

@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.hibernate.LazyInitializationException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -162,14 +161,14 @@ class SpringInBranchTest {
     }
 
     @Test
-    void anEntityManagerOfTheRequestDoesNotCarryWorkPastTheBranch() {
+    void theEntityManagerOfTheRequestWorksInTheBranch() {
         bank.accounts().insert(account + "-before");
         Member member = bank.call(transaction, () -> {
                     EntityManager entities = bank.accounts().entities();
                     // Open-Session-In-View: this session now holds a connection of the application's pool.
                     BankApplication.Account before = entities.find(BankApplication.Account.class, account + "-before");
                     work().branch(() -> {
-                        assertThat(entities.contains(before)).isFalse();
+                        assertThat(entities.contains(before)).isTrue();
                         return bank.accounts().persist(account);
                     });
                     assertThat(entities.contains(before)).isTrue();
@@ -182,14 +181,21 @@ class SpringInBranchTest {
     }
 
     @Test
-    void whatIsLoadedLazilyAfterTheUnitFailsClearly() {
+    void lazyLoadingAfterTheUnitSeesTheBranch() {
         bank.accounts().insert(account + "-before");
-        Throwable failure = failureOf(() -> {
-            BankApplication.Account found = work().branch(
-                            () -> bank.accounts().entities().find(BankApplication.Account.class, account + "-before"));
-            return found.owners.size(); // As a view would, that writes the answer.
+        Bank.Answer answer = bank.call(transaction, () -> {
+            BankApplication.Account found = work().branch(() -> {
+                bank.accounts()
+                        .jdbc()
+                        .update(
+                                "INSERT INTO account_owners (account_id, owners) VALUES (?, 'ann')",
+                                account + "-before");
+                return bank.accounts().entities().find(BankApplication.Account.class, account + "-before");
+            });
+            return found.owners.size(); // As a view would while it writes the response.
         });
-        assertThat(failure).isInstanceOf(LazyInitializationException.class);
+
+        assertThat(answer.body()).isEqualTo("1");
         abortAll();
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.http;
 
 import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
 
+import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;

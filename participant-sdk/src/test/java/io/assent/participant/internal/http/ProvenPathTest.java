@@ -7,15 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.http.HttpMethod;
-import org.springframework.mock.http.client.MockClientHttpRequest;
 import org.springframework.web.client.HttpClientErrorException;
-import org.springframework.web.client.RestClient;
 
 /** What an initiator tells the called services of the way that their answers take. */
 class ProvenPathTest extends InitiatorFixture {
@@ -136,12 +134,8 @@ class ProvenPathTest extends InitiatorFixture {
         "'', , POST http://bank"
     })
     void pathsAreOneWhereOnlyTheirVariablesDiffer(String path, String template, String name) {
-        MockClientHttpRequest request = new MockClientHttpRequest(HttpMethod.POST, "http://bank" + path);
-        if (template != null) {
-            request.getAttributes().put(RestClient.class.getName() + ".uriTemplate", template);
-        }
-
-        assertThat(CallPath.of(request)).isEqualTo(name);
+        assertThat(CallPath.of("POST", URI.create("http://bank" + path), template))
+                .isEqualTo(name);
     }
 
     @Test

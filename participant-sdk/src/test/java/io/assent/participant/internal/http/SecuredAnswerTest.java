@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.tomakehurst.wiremock.client.WireMock;
 import com.github.tomakehurst.wiremock.http.Fault;
+import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.github.tomakehurst.wiremock.http.Fault;
+import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
 import io.assent.participant.LiveMember;
 import io.assent.participant.LocalBranches;

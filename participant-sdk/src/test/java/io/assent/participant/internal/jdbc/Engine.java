@@ -7,10 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
-import javax.sql.XADataSource;
-import org.h2.jdbcx.JdbcDataSource;
-import org.mariadb.jdbc.MariaDbDataSource;
-import org.postgresql.xa.PGXADataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** One instance of a participant at a database: its pools, its facts, and the branches that it opens. */
@@ -44,32 +40,16 @@ final class Engine implements AutoCloseable {
                 return dialect.guard().connection(super.getConnection());
             }
         };
-        Schema.CREATE.apply(dataSource, dialect);
-        facts = new FactStore(PARTICIPANT, dataSource, dialect);
-        branches = new XaPool(xaDataSource(url), dialect, "branches", connections, Duration.ofSeconds(30), null);
+        PoolSettings settings = PoolSettings.of(pool);
+        Duration timeout = Duration.ofSeconds(60);
+        branches = new XaPool(
+                XaDataSources.like(settings, "bank", timeout), dialect, "branches", connections, settings, timeout);
+        Schema.CREATE.apply(branches.spares(), dialect);
+        try (Connection connection = branches.spares().getConnection()) {
+            facts = new FactStore(PARTICIPANT, branches.spares(), dialect, DatabaseTraits.of(dialect, connection));
+        }
         database = new XaDatabase(PARTICIPANT, branches, facts, dialect);
         database.requireRecovery();
-    }
-
-    private static XADataSource xaDataSource(String url) throws SQLException {
-        if (url.startsWith("jdbc:postgresql:")) {
-            PGXADataSource source = new PGXADataSource();
-            source.setUrl(url);
-            source.setUser(DatabaseServer.USER);
-            source.setPassword(DatabaseServer.PASSWORD);
-            return source;
-        }
-        if (url.startsWith("jdbc:mariadb:")) {
-            MariaDbDataSource source = new MariaDbDataSource(url);
-            source.setUser(DatabaseServer.USER);
-            source.setPassword(DatabaseServer.PASSWORD);
-            return source;
-        }
-        JdbcDataSource source = new JdbcDataSource();
-        source.setURL(url);
-        source.setUser(DatabaseServer.USER);
-        source.setPassword(DatabaseServer.PASSWORD);
-        return source;
     }
 
     Dialect dialect() {

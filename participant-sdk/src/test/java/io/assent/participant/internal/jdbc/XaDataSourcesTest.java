@@ -9,6 +9,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import javax.sql.XAConnection;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,9 @@ class XaDataSourcesTest {
             pool.setUsername(DatabaseServer.USER);
             pool.setPassword(DatabaseServer.PASSWORD);
             pool.addDataSourceProperty(property, value);
-            XAConnection opened = XaDataSources.like(pool, "bank").getXAConnection();
+            XAConnection opened = XaDataSources.like(PoolSettings.of(pool), "bank", Duration.ofSeconds(60))
+                    .get()
+                    .getXAConnection();
             try (Connection connection = opened.getConnection();
                     Statement statement = connection.createStatement();
                     ResultSet rows = statement.executeQuery(query)) {

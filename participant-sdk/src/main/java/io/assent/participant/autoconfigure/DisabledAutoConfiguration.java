@@ -1,0 +1,68 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
+import io.assent.participant.internal.branch.BranchInterceptor;
+import io.assent.participant.internal.branch.OrmSupport;
+import io.assent.participant.internal.http.DisabledFilter;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.Advisor;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Runs the annotations and the template as local transactions if {@code assent.enabled} is false. */
+@AutoConfiguration
+@ConditionalOnSdkMode(SdkMode.DISABLED)
+@Import(DistributedAdviceConfiguration.class)
+public final class DisabledAutoConfiguration {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Logger LOG = LoggerFactory.getLogger(DisabledAutoConfiguration.class);
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    DistributedTransactions assentDistributedTransactions(ApplicationContext context) {
+        LOG.warn("Assent is disabled by assent.enabled=false. @DistributedTransactional and @Branch run as local"
+                + " transactions, and calls to other services commit independently. Use this only in tests.");
+        return DistributedTransactions.localOnly(
+                SingletonSupplier.of(new SpringTransactions(context)::defaultManager), TIMEOUT);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentBranchAdvisor(ConfigurableBeanFactory beans, ApplicationContext context) {
+        return new TransactionalPositionAdvisor(
+                AnnotationPointcuts.BRANCH,
+                new BranchInterceptor(null, new SpringTransactions(context), () -> OrmSupport.NONE),
+                beans);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    static final class Requests {
+
+        @Bean
+        FilterRegistrationBean<DisabledFilter> assentTransactionFilter() {
+            FilterRegistrationBean<DisabledFilter> registration = new FilterRegistrationBean<>(new DisabledFilter());
+            registration.setName("assentTransactionFilter");
+            registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER);
+            return registration;
+        }
+    }
+}

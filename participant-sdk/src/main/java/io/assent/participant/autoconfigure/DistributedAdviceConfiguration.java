@@ -1,0 +1,50 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.DistributedTransactionInterceptor;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
+import org.springframework.aop.Advisor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
+
+/** The advice for {@code @DistributedTransactional}, and the position of all of the SDK's advisors. */
+@Configuration(proxyBeanMethods = false)
+@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+final class DistributedAdviceConfiguration {
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static BeanFactoryPostProcessor assentAdvisorPositions() {
+        return TransactionalPositionAdvisor::placeDefinitions;
+    }
+
+    /** The provider keeps this early bean from initializing the client and the data sources. */
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentDistributedTransactionAdvisor(
+            ObjectProvider<DistributedTransactions> transactions,
+            ConfigurableBeanFactory beans,
+            ApplicationContext context) {
+        return new TransactionalPositionAdvisor(
+                AnnotationPointcuts.DISTRIBUTED,
+                new DistributedTransactionInterceptor(
+                        transactions::getObject, beans::resolveEmbeddedValue, new SpringTransactions(context)),
+                beans);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    DistributedTransactionTemplate assentDistributedTransactionTemplate(DistributedTransactions transactions) {
+        return new DistributedTransactionTemplate(transactions);
+    }
+}

@@ -1,0 +1,75 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
+import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.jpa.HibernateSupport;
+import jakarta.persistence.EntityManagerFactory;
+import java.util.List;
+import org.hibernate.SessionFactory;
+import org.hibernate.boot.spi.SessionFactoryOptions;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+
+/**
+ * Integrates a participant with Hibernate. Among other things it guards the second-level and query caches, which
+ * Hibernate fills when a unit of work ends, before the outcome is known.
+ */
+@AutoConfiguration(
+        after = ParticipantAutoConfiguration.class,
+        afterName = "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration")
+@ConditionalOnClass({EntityManagerFactory.class, SessionFactory.class})
+@ConditionalOnBean({EntityManagerFactory.class, BranchWork.class})
+public final class HibernateAutoConfiguration {
+
+    @Bean
+    SmartInitializingSingleton assentSecondLevelCacheCheck(
+            ObjectProvider<EntityManagerFactory> factories, ParticipantProperties properties, BranchWork branchWork) {
+        return () -> {
+            List<SessionFactoryImplementor> cached = factories.stream()
+                    .map(factory -> factory.unwrap(SessionFactoryImplementor.class))
+                    .filter(HibernateAutoConfiguration::isCached)
+                    .toList();
+            if (cached.isEmpty()) {
+                return;
+            }
+            if (properties.secondLevelCache() == SecondLevelCache.REFUSE) {
+                throw new StartupRefusedException(
+                        "Hibernate's second-level or query cache would show work before the outcome of its distributed"
+                                + " transaction is known.",
+                        "Switch it off (spring.jpa.properties.hibernate.cache.use_second_level_cache=false), or set"
+                                + " assent.participant.second-level-cache=evict.");
+            }
+            branchWork.afterWork(
+                    () -> cached.forEach(factory -> factory.getCache().evictAllRegions()));
+        };
+    }
+
+    @Bean
+    HibernateSupport assentHibernateSupport(UnitsOfWork units) {
+        return new HibernateSupport(units);
+    }
+
+    @Bean
+    SmartInitializingSingleton assentUnsavedEntityCheck(
+            ObjectProvider<EntityManagerFactory> factories,
+            ParticipantProperties properties,
+            HibernateSupport hibernate) {
+        return () -> {
+            if (properties.checkUnsavedEntities()) {
+                factories.forEach(factory -> hibernate.listenTo(factory.unwrap(SessionFactoryImplementor.class)));
+            }
+        };
+    }
+
+    private static boolean isCached(SessionFactoryImplementor factory) {
+        SessionFactoryOptions options = factory.getSessionFactoryOptions();
+        return options.isSecondLevelCacheEnabled() || options.isQueryCacheEnabled();
+    }
+}

@@ -1,0 +1,93 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import org.springframework.util.ClassUtils;
+
+/** Leaves an application without {@code assent.coordinators} unchanged, unless it uses the SDK. */
+@AutoConfiguration
+@ConditionalOnSdkMode(SdkMode.INACTIVE)
+public final class InactiveAutoConfiguration {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InactiveAutoConfiguration.class);
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static AnnotationCheck assentAnnotationCheck(ListableBeanFactory beans) {
+        LOG.info("Assent is inactive, because assent.coordinators is not set");
+        return new AnnotationCheck(beans);
+    }
+
+    /** Explains the failure to an application that injects the template. */
+    @Bean
+    @Lazy
+    @SuppressWarnings("DoNotCallSuggester") // Only Spring calls it.
+    @ConditionalOnMissingBean
+    DistributedTransactionTemplate assentDistributedTransactionTemplate() {
+        throw notConfigured("DistributedTransactionTemplate is injected");
+    }
+
+    private static StartupRefusedException notConfigured(String use) {
+        return new StartupRefusedException(
+                "assent.coordinators is not set, but " + use + ".",
+                "Set assent.coordinators to the base URLs of the coordinators, for example http://127.0.0.1:8080. In"
+                        + " a test, set assent.enabled=false to use local transactions instead.");
+    }
+
+    /** Rejects beans whose annotations would otherwise be ignored. */
+    static final class AnnotationCheck implements BeanPostProcessor, SmartInitializingSingleton {
+
+        private final ListableBeanFactory beans;
+        private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
+
+        AnnotationCheck(ListableBeanFactory beans) {
+            this.beans = beans;
+        }
+
+        @Override
+        public Object postProcessBeforeInitialization(Object bean, String name) {
+            check(bean.getClass());
+            return bean;
+        }
+
+        /** Covers beans that are initialized lazily. */
+        @Override
+        public void afterSingletonsInstantiated() {
+            for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
+                Class<?> type = beans.getType(name, false);
+                if (type != null) {
+                    check(type);
+                }
+            }
+        }
+
+        private void check(Class<?> beanClass) {
+            Class<?> type = ClassUtils.getUserClass(beanClass);
+            if (checked.contains(type)) {
+                return;
+            }
+            if (AopUtils.canApply(AnnotationPointcuts.DISTRIBUTED, type)) {
+                throw notConfigured(type.getName() + " uses @DistributedTransactional");
+            }
+            if (AopUtils.canApply(AnnotationPointcuts.BRANCH, type)) {
+                throw notConfigured(type.getName() + " uses @Branch");
+            }
+            checked.add(type);
+        }
+    }
+}

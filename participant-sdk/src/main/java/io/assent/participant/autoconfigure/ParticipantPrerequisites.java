@@ -1,0 +1,48 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.StartupRefusedException;
+import java.util.List;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.web.context.reactive.ReactiveWebApplicationContext;
+import org.springframework.context.ApplicationContext;
+import org.springframework.util.ClassUtils;
+
+/** Fails the startup of a service that has a participant ID but lacks something that a participant needs. */
+final class ParticipantPrerequisites implements BeanFactoryPostProcessor {
+
+    private record Library(String type, String remedy) {}
+
+    private static final List<Library> LIBRARIES = List.of(
+            new Library("org.springframework.jdbc.datasource.DelegatingDataSource", "Add spring-boot-starter-jdbc."),
+            new Library(
+                    "com.zaxxer.hikari.HikariDataSource",
+                    "Add com.zaxxer:HikariCP, which pools the connections of branches. To keep another pool for the"
+                            + " application, name its class in spring.datasource.type."),
+            new Library("jakarta.servlet.Servlet", "Add spring-boot-starter-webmvc."),
+            new Library(
+                    "org.springframework.boot.web.server.autoconfigure.ServerProperties",
+                    "Add org.springframework.boot:spring-boot-web-server."));
+
+    private final ApplicationContext context;
+
+    ParticipantPrerequisites(ApplicationContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+        if (context instanceof ReactiveWebApplicationContext) {
+            throw new StartupRefusedException(
+                    "A reactive web application cannot be a participant: its requests would commit outside the branch.",
+                    "Use spring-boot-starter-webmvc, or remove assent.participant.id.");
+        }
+        for (Library library : LIBRARIES) {
+            if (!ClassUtils.isPresent(library.type(), beans.getBeanClassLoader())) {
+                throw new StartupRefusedException(
+                        "assent.participant.id is set, but a required class is missing: " + library.type() + ".",
+                        library.remedy());
+            }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.assent.participant.initiator;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BeginRequest;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Begins or joins a transaction at the coordinators, and runs work in it. */
+final class CoordinatedRunner implements TransactionRunner {
+
+    private static final int INITIATOR_LIMIT = 64;
+
+    private final CoordinatorClient coordinators;
+    private final LocalBranches local;
+    private final @Nullable String initiator;
+    private final ObservationRegistry observations;
+
+    CoordinatedRunner(
+            CoordinatorClient coordinators,
+            LocalBranches local,
+            @Nullable String initiator,
+            ObservationRegistry observations) {
+        this.coordinators = coordinators;
+        this.local = local;
+        this.initiator = initiator != null && initiator.length() > INITIATOR_LIMIT
+                ? initiator.substring(0, INITIATOR_LIMIT)
+                : initiator;
+        this.observations = observations;
+    }
+
+    @Override
+    public <T extends @Nullable Object> T run(
+            TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        TransactionContext present = TransactionContext.current();
+        if (present == null || settings.propagation() == Propagation.REQUIRES_NEW) {
+            return initiate(settings, key, work);
+        }
+        if (key != null) {
+            throw new IllegalTransactionStateException(settings.name() + " has an idempotency key but would join an"
+                    + " existing transaction, where the key has no effect. Give the key to the method that begins the"
+                    + " transaction.");
+        }
+        return join(present, settings, work);
+    }
+
+    private <T extends @Nullable Object> T join(
+            TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        TransactionContext.Scope entered = local.join(context);
+        TransactionContext.Scope joined = context.join();
+        try {
+            return work.run(context);
+        } catch (Throwable failure) {
+            if (settings.rollbackOn().test(failure)) {
+                context.setRollbackOnly(
+                        new AbortReason(AbortReason.Code.INITIATOR, null, settings.name() + " failed: " + failure));
+            }
+            throw failure;
+        } finally {
+            joined.close();
+            entered.close();
+        }
+    }
+
+    private <T extends @Nullable Object> T initiate(
+            TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        refuseInsideLocalTransaction(settings);
+        // A keyed transaction begins before the work, and its timeout does not include the wait for a duplicate.
+        TransactionId keyed = key == null ? null : begin(settings, key);
+        TransactionContext context = TransactionContext.initiated(
+                settings.protocol(),
+                settings.timeout(),
+                settings.repeatableCalls(),
+                () -> keyed != null ? keyed : begin(settings, null));
+        if (keyed != null) {
+            TransactionId unused = context.id();
+        }
+        Observation observation = Observation.createNotStarted("assent.transaction", observations)
+                .contextualName("transaction " + settings.name())
+                .lowCardinalityKeyValue("protocol", settings.protocol().name().toLowerCase(Locale.ROOT));
+        return observation.observeChecked(() -> {
+            try {
+                return runAndComplete(context, settings, work);
+            } finally {
+                context.idIfBegun()
+                        .ifPresent(id -> observation.highCardinalityKeyValue("assent.transaction.id", id.toString()));
+            }
+        });
+    }
+
+    private <T extends @Nullable Object> T runAndComplete(
+            TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        TransactionCompletion completion = new TransactionCompletion(coordinators, local, observations, context);
+        TransactionContext.Scope bound = context.bind();
+        try {
+            T result;
+            try {
+                result = inside(context, work);
+            } catch (Throwable failure) {
+                completion.complete(settings.rollbackOn(), failure);
+                throw failure;
+            }
+            completion.complete();
+            return result;
+        } finally {
+            context.end();
+            bound.close();
+            completion.afterCompletion();
+        }
+    }
+
+    private <T extends @Nullable Object> T inside(TransactionContext context, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        TransactionContext.Scope entered = local.enter(context);
+        try {
+            return work.run(context);
+        } finally {
+            entered.close();
+        }
+    }
+
+    private static void refuseInsideLocalTransaction(TransactionSettings settings) {
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new IllegalTransactionStateException("The distributed transaction " + settings.name()
+                    + " would begin inside a local transaction, whose work would stay outside of it:"
+                    + " put @Transactional on the methods inside, not around");
+        }
+    }
+
+    private TransactionId begin(TransactionSettings settings, @Nullable IdempotencyKey key) {
+        BeginRequest request = new BeginRequest(
+                settings.protocol().name(), settings.timeout().toString(), settings.name(), initiator, null);
+        return key == null
+                ? coordinators.begin(request, Deadline.in(settings.timeout()))
+                : new KeyedTransactions(coordinators).begin(request, key, settings.timeout());
+    }
+}

@@ -1,0 +1,106 @@
+package io.assent.participant.initiator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorUnavailableException;
+import io.assent.participant.Deadline;
+import io.assent.participant.TransactionAlreadyCommittedException;
+import io.assent.participant.TransactionInProgressException;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.TransactionView;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import org.springframework.transaction.CannotCreateTransactionException;
+
+/**
+ * Begins the transaction for an idempotency key. A coordinator binds a key to one transaction, so each attempt uses the
+ * key with its number appended. An attempt begins only after all earlier ones are known to have aborted, and therefore
+ * at most one commits.
+ */
+final class KeyedTransactions {
+
+    /** Each retry walks through all earlier attempts. */
+    static final int MAX_ATTEMPTS = 100;
+
+    private static final String FINGERPRINT_LABEL = "assent.fingerprint";
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
+
+    /** A transaction that nobody completes aborts at its deadline, which takes the coordinator a moment. */
+    private static final Duration GRACE = Duration.ofSeconds(2);
+
+    private final CoordinatorClient coordinators;
+
+    KeyedTransactions(CoordinatorClient coordinators) {
+        this.coordinators = coordinators;
+    }
+
+    /**
+     * Returns a new transaction, after waiting for an undecided attempt.
+     *
+     * @throws TransactionAlreadyCommittedException if an earlier attempt committed
+     * @throws TransactionInProgressException if an earlier attempt is still undecided after the timeout
+     */
+    TransactionId begin(BeginRequest plain, IdempotencyKey key, Duration timeout) {
+        String fingerprint = key.fingerprint();
+        BeginRequest request = fingerprint == null
+                ? plain
+                : new BeginRequest(
+                        plain.protocol(),
+                        plain.timeout(),
+                        plain.name(),
+                        plain.initiator(),
+                        Map.of(FINGERPRINT_LABEL, hash(fingerprint)));
+        String prefix = hash(plain.initiator() + "\n" + key.value()) + "-";
+        Deadline waitUntil = Deadline.in(timeout.plus(GRACE));
+        for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+            CoordinatorClient.KeyedBegin begun = coordinators.begin(request, prefix + attempt, Deadline.in(timeout));
+            TransactionId id = TransactionId.parse(begun.transaction().id());
+            if (begun.created()) {
+                return id;
+            }
+            TransactionView decided = awaitOutcome(id, begun.transaction(), waitUntil);
+            TransactionCompletion.reportHeuristics(decided);
+            if (!Outcome.ABORTED.name().equals(decided.outcome())) {
+                throw new TransactionAlreadyCommittedException(id);
+            }
+        }
+        throw new CannotCreateTransactionException("All " + MAX_ATTEMPTS + " attempts with this idempotency key have"
+                + " aborted, and none has committed. Fix the cause, then retry with a new key.");
+    }
+
+    private TransactionView awaitOutcome(TransactionId id, TransactionView first, Deadline until) {
+        TransactionView transaction = first;
+        for (Duration pause = FIRST_PAUSE; transaction.outcome() == null; ) {
+            LockSupport.parkNanos(pause.toNanos());
+            if (until.isOver() || Thread.currentThread().isInterrupted()) {
+                throw new TransactionInProgressException(id);
+            }
+            try {
+                transaction = coordinators.get(id, until);
+            } catch (CoordinatorUnavailableException e) {
+                // That exception would tell the caller that nothing has been begun.
+                TransactionInProgressException undecided = new TransactionInProgressException(id);
+                undecided.addSuppressed(e);
+                throw undecided;
+            }
+            pause = Duration.ofMillis(Math.min(pause.toMillis() * 2, LONGEST_PAUSE.toMillis()));
+        }
+        return transaction;
+    }
+
+    private static String hash(String text) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("Every JDK provides SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.assent.participant.initiator;
+
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.IncarnationKey;
+import io.assent.protocol.TransactionId;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Runs work in a local Spring transaction, without coordinators. Idempotency keys are ignored. */
+final class LocalOnlyRunner implements TransactionRunner {
+
+    private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
+
+    private final Supplier<Optional<PlatformTransactionManager>> manager;
+
+    LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) {
+        this.manager = manager;
+    }
+
+    @Override
+    public <T extends @Nullable Object> T run(
+            TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        boolean requiresNew = settings.propagation() == Propagation.REQUIRES_NEW;
+        TransactionContext present = requiresNew ? null : TransactionContext.current();
+        TransactionContext context = present != null ? present : newContext(settings);
+        PlatformTransactionManager local = manager.get().orElseGet(WithoutResource::new);
+        TransactionStatus status = local.getTransaction(new DefaultTransactionDefinition(
+                requiresNew
+                        ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
+                        : TransactionDefinition.PROPAGATION_REQUIRED));
+        TransactionContext.Scope scope = present != null ? context.join() : context.bind();
+        T result;
+        try {
+            result = work.run(context);
+        } catch (Throwable failure) {
+            if (settings.rollbackOn().test(failure)) {
+                context.setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, failure.toString()));
+            }
+            throw failure;
+        } finally {
+            scope.close();
+            if (present == null && TransactionSynchronizationManager.isSynchronizationActive()) {
+                context.synchronizations().forEach(TransactionSynchronizationManager::registerSynchronization);
+            }
+            if (context.isRollbackOnly()) {
+                status.setRollbackOnly();
+            }
+            local.commit(status);
+        }
+        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        if (present == null && reason != null && !context.isRollbackDeliberate()) {
+            throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
+        }
+        return result;
+    }
+
+    private static TransactionContext newContext(TransactionSettings settings) {
+        TransactionId.Birth birth =
+                new TransactionId.Birth(0, ThreadLocalRandom.current().nextLong(), 1, 1);
+        return TransactionContext.initiated(
+                settings.protocol(),
+                settings.timeout(),
+                settings.repeatableCalls(),
+                () -> TransactionId.issue(birth, settings.protocol(), 0, KEY));
+    }
+
+    /** Gives an application without a transaction manager the callbacks of a transaction. */
+    private static final class WithoutResource extends AbstractPlatformTransactionManager {
+
+        @Override
+        protected Object doGetTransaction() {
+            return this;
+        }
+
+        @Override
+        protected void doBegin(Object transaction, TransactionDefinition definition) {}
+
+        @Override
+        protected void doCommit(DefaultTransactionStatus status) {}
+
+        @Override
+        protected void doRollback(DefaultTransactionStatus status) {}
+    }
+}

@@ -1,0 +1,238 @@
+package io.assent.participant.initiator;
+
+import io.assent.participant.BranchMember;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BranchView;
+import io.assent.protocol.api.HeuristicView;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.TransactionView;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.OrderComparator;
+import org.springframework.transaction.HeuristicCompletionException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/** Commits or aborts one transaction that this service has initiated, and runs its callbacks. */
+final class TransactionCompletion {
+
+    /** How long after the deadline the outcome is still requested. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(DistributedTransactions.class);
+
+    private final CoordinatorClient coordinators;
+    private final LocalBranches local;
+    private final ObservationRegistry observations;
+    private final TransactionContext context;
+    private int status = TransactionSynchronization.STATUS_UNKNOWN;
+
+    TransactionCompletion(
+            CoordinatorClient coordinators,
+            LocalBranches local,
+            ObservationRegistry observations,
+            TransactionContext context) {
+        this.coordinators = coordinators;
+        this.local = local;
+        this.observations = observations;
+        this.context = context;
+    }
+
+    /** Ends a transaction whose work threw this exception. */
+    void complete(Predicate<Throwable> rollbackOn, Throwable failure) {
+        try {
+            if (rollbackOn.test(failure)) {
+                abort(failure.toString());
+            } else {
+                complete();
+            }
+        } catch (RuntimeException e) {
+            e.addSuppressed(failure);
+            throw e;
+        }
+    }
+
+    /** Ends a transaction whose work did not fail. */
+    void complete() {
+        beforeCommit();
+        context.rejectCallsInFlight();
+        if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
+            prepareLocally();
+        }
+        context.end();
+        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        TransactionId transaction = context.idIfBegun().orElse(null);
+        if (reason != null) {
+            abort(reason.message());
+            if (!context.isRollbackDeliberate()) {
+                throw new TransactionAbortedException(transaction, reason);
+            }
+        } else if (transaction != null) {
+            commit(transaction);
+        } else {
+            status = TransactionSynchronization.STATUS_COMMITTED;
+        }
+    }
+
+    private void beforeCommit() {
+        if (context.synchronizations().isEmpty() || context.isRollbackOnly()) {
+            return;
+        }
+        try {
+            TransactionContext.Scope entered = local.enter(context);
+            try {
+                // A callback may register further ones.
+                for (int next = 0; next < context.synchronizations().size(); ) {
+                    List<TransactionSynchronization> all = context.synchronizations();
+                    sorted(all.subList(next, all.size())).forEach(callback -> callback.beforeCommit(false));
+                    next = all.size();
+                }
+            } finally {
+                entered.close();
+            }
+        } catch (RuntimeException | Error e) {
+            abort(e.toString());
+            throw e;
+        }
+    }
+
+    /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
+    void afterCompletion() {
+        List<TransactionSynchronization> callbacks = sorted(context.synchronizations());
+        try {
+            if (status == TransactionSynchronization.STATUS_COMMITTED) {
+                TransactionSynchronizationUtils.invokeAfterCommit(callbacks);
+            }
+        } catch (RuntimeException e) {
+            LOG.error(
+                    "An afterCommit callback failed. The transaction has committed: transaction={}",
+                    context.idIfBegun(),
+                    e);
+        } finally {
+            TransactionSynchronizationUtils.invokeAfterCompletion(callbacks, status);
+        }
+    }
+
+    private static List<TransactionSynchronization> sorted(List<TransactionSynchronization> callbacks) {
+        return callbacks.stream().sorted(OrderComparator.INSTANCE).toList();
+    }
+
+    private void prepareLocally() {
+        try {
+            context.workedLocally(local.prepare(context));
+        } catch (RuntimeException e) {
+            LOG.warn("The service's own branch could not be prepared, transaction={}", context.idIfBegun(), e);
+            context.setRollbackOnly(new AbortReason(
+                    AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
+        }
+    }
+
+    private void commit(TransactionId transaction) {
+        Deadline until = context.deadline().plus(PATIENCE);
+        try {
+            TransactionView committed =
+                    observed("commit", () -> coordinators.commit(transaction, context.commitMembers(), until));
+            context.committed();
+            reportHeuristics(committed);
+            status = TransactionSynchronization.STATUS_COMMITTED;
+        } catch (TransactionAbortedException e) {
+            status = TransactionSynchronization.STATUS_ROLLED_BACK;
+            local.rollBack(context);
+            throw AbortExplanation.explain(e, context, coordinators);
+        } catch (CoordinatorRefusedException e) {
+            // An earlier attempt may have been obeyed though its answer was lost: only the outcome tells.
+            Outcome outcome =
+                    coordinators.abort(transaction, "the commit request was refused", context.commitMembers(), until);
+            if (outcome == Outcome.ABORTED) {
+                status = TransactionSynchronization.STATUS_ROLLED_BACK;
+                local.rollBack(context);
+                throw e;
+            }
+            if (e.type().orElse(null) == ProblemType.BRANCH_MISMATCH) {
+                throw committedByAnother(transaction, e.problem().current());
+            }
+            status = TransactionSynchronization.STATUS_COMMITTED;
+        }
+    }
+
+    private <T> T observed(String end, Supplier<T> request) {
+        return Observation.createNotStarted("assent." + end, observations)
+                .contextualName(end)
+                .observe(request);
+    }
+
+    /** Fails if a branch has ended differently from the transaction and no operator has resolved that. */
+    static void reportHeuristics(TransactionView transaction) {
+        List<HeuristicView> open = transaction.heuristics().stream()
+                .filter(heuristic -> !Boolean.TRUE.equals(heuristic.resolved()))
+                .toList();
+        if (!open.isEmpty()) {
+            throw mixed(
+                    transaction.id(),
+                    Outcome.ABORTED.name().equals(transaction.outcome()) ? "aborted" : "committed",
+                    "but some branches ended otherwise, an operator must look: " + open);
+        }
+    }
+
+    /** Whoever knows the id may have asked for commit. What that request did not name is rolled back (L2). */
+    private RuntimeException committedByAnother(TransactionId transaction, @Nullable TransactionView decided) {
+        List<String> worked =
+                context.answerMembers().stream().map(BranchMember::participant).toList();
+        String named = decided == null
+                ? ""
+                : " for "
+                        + decided.branches().stream()
+                                .map(BranchView::participant)
+                                .toList();
+        return mixed(
+                transaction.toString(),
+                "committed",
+                "because somebody else asked" + named + ", and work was done in " + worked
+                        + ". An operator must compare their data; give the role INITIATOR to fewer services");
+    }
+
+    private static RuntimeException mixed(String transaction, String outcome, String how) {
+        return new HeuristicCompletionException(
+                HeuristicCompletionException.STATE_MIXED,
+                new IllegalStateException("Transaction " + transaction + " " + outcome + ", " + how));
+    }
+
+    /** Aborts as well as it can: what is not reached ends by the transaction's own deadline. */
+    private void abort(@Nullable String message) {
+        try {
+            local.rollBack(context);
+        } catch (RuntimeException e) {
+            LOG.warn("The service's own branch could not be rolled back now, transaction={}", context.idIfBegun(), e);
+        }
+        context.end();
+        context.idIfBegun().ifPresent(transaction -> {
+            Outcome outcome = null;
+            try {
+                outcome = observed(
+                        "abort",
+                        () -> coordinators.abort(transaction, message, context.commitMembers(), context.deadline()));
+            } catch (RuntimeException e) {
+                LOG.warn("Abort could not be asked for, the deadline will do it: transaction={}", transaction, e);
+            }
+            if (outcome == Outcome.COMMITTED) {
+                throw committedByAnother(transaction, null);
+            }
+        });
+        status = TransactionSynchronization.STATUS_ROLLED_BACK;
+    }
+}

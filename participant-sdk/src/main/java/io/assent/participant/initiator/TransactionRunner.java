@@ -1,0 +1,11 @@
+package io.assent.participant.initiator;
+
+import org.jspecify.annotations.Nullable;
+
+/** Runs work in a transaction, by the contract of {@link DistributedTransactions}. */
+interface TransactionRunner {
+
+    <T extends @Nullable Object> T run(
+            TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
+            throws Throwable;
+}

@@ -1,0 +1,67 @@
+package io.assent.participant.internal.advice;
+
+import io.assent.participant.initiator.DistributedTransactional;
+import io.assent.participant.initiator.IdempotencyKey;
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.expression.MethodBasedEvaluationContext;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.expression.EvaluationContext;
+import org.springframework.expression.Expression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.util.ClassUtils;
+
+/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}. */
+final class IdempotencyKeyExpression {
+
+    private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
+
+    private final Expression expression;
+    private final Method method;
+
+    IdempotencyKeyExpression(String text, Method method) {
+        this.expression = new SpelExpressionParser().parseExpression(text);
+        this.method = method;
+    }
+
+    /** Returns the key for this invocation, or null if the expression yields none. */
+    @Nullable
+    IdempotencyKey evaluate(MethodInvocation invocation) {
+        EvaluationContext variables =
+                new MethodBasedEvaluationContext(
+                        invocation.getThis(), method, invocation.getArguments(), PARAMETER_NAMES) {
+                    // SpEL would evaluate a misspelled parameter to null, which would switch the protection off.
+                    @Override
+                    public @Nullable Object lookupVariable(String name) {
+                        requireParameter(name);
+                        return super.lookupVariable(name);
+                    }
+                };
+        Object value = expression.getValue(variables);
+        Object key = value instanceof Optional<?> optional ? optional.orElse(null) : value;
+        if (key != null && ClassUtils.getMethod(key.getClass(), "toString").getDeclaringClass() == Object.class) {
+            throw invalid(
+                    "yields a " + key.getClass().getName() + ", whose text differs between retries. Select an ID");
+        }
+        return key == null || key.toString().isBlank() ? null : IdempotencyKey.of(key.toString());
+    }
+
+    private void requireParameter(String name) {
+        @Nullable String[] names = PARAMETER_NAMES.getParameterNames(method);
+        boolean known = IntStream.range(0, method.getParameterCount())
+                .anyMatch(i -> name.equals("p" + i) || name.equals("a" + i) || names != null && name.equals(names[i]));
+        if (!known) {
+            throw invalid("refers to the unknown parameter #" + name
+                    + ". Correct the name, compile with -parameters, or use #p0");
+        }
+    }
+
+    private IllegalStateException invalid(String problem) {
+        return new IllegalStateException("The idempotency key \"" + expression.getExpressionString() + "\" of "
+                + ClassUtils.getQualifiedMethodName(method) + " " + problem + ".");
+    }
+}

@@ -1,0 +1,39 @@
+package io.assent.participant.internal.advice;
+
+import io.assent.participant.TransactionContext;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.SimpleTransactionStatus;
+
+/**
+ * Presents the current distributed transaction to Spring's transaction interceptor. It manages no resource, and only
+ * passes a rollback-only mark on to the {@link TransactionContext}.
+ */
+final class RollbackOnlyBridge implements PlatformTransactionManager {
+
+    private final String method;
+
+    RollbackOnlyBridge(String method) {
+        this.method = method;
+    }
+
+    @Override
+    public TransactionStatus getTransaction(@Nullable TransactionDefinition definition) {
+        return new SimpleTransactionStatus();
+    }
+
+    @Override
+    public void commit(TransactionStatus status) {
+        TransactionContext context = TransactionContext.current();
+        if (status.isRollbackOnly() && context != null) {
+            context.setRollbackOnly(method + " marked the transaction rollback-only");
+        }
+    }
+
+    @Override
+    public void rollback(TransactionStatus status) {
+        // The exception propagates, and aborts the distributed transaction by the same rules.
+    }
+}

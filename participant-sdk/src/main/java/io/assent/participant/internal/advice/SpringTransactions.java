@@ -1,0 +1,150 @@
+package io.assent.participant.internal.advice;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.context.ApplicationContext;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.TransactionManagementConfigurer;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
+import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
+import org.springframework.transaction.interceptor.RollbackRuleAttribute;
+import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Looks up how the application has configured Spring's transaction management. Beans are resolved on first use. */
+public final class SpringTransactions {
+
+    private static final String ATTRIBUTE_SOURCE = "transactionAttributeSource";
+
+    /** Spring adds the application-wide rollback rules to the attributes of this method. */
+    static final class Defaults {
+        @Transactional
+        public void method() {}
+    }
+
+    private final ApplicationContext beans;
+    private final Supplier<TransactionAttributeSource> attributes = SingletonSupplier.of(this::findAttributeSource);
+
+    /** Creates the lookup for this application. */
+    public SpringTransactions(ApplicationContext beans) {
+        this.beans = beans;
+    }
+
+    private TransactionAttributeSource findAttributeSource() {
+        return beans.containsBean(ATTRIBUTE_SOURCE)
+                ? beans.getBean(ATTRIBUTE_SOURCE, TransactionAttributeSource.class)
+                : beans.getBeanProvider(TransactionAttributeSource.class)
+                        .getIfUnique(() -> new AnnotationTransactionAttributeSource(false));
+    }
+
+    /** Returns the class of the object whose method is invoked. */
+    public static Class<?> targetClass(MethodInvocation invocation) {
+        Object target = invocation.getThis();
+        return target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
+    }
+
+    /** Returns the isolation level of the definition. */
+    public static Isolation isolationOf(TransactionDefinition definition) {
+        return Arrays.stream(Isolation.values())
+                .filter(isolation -> isolation.value() == definition.getIsolationLevel())
+                .findFirst()
+                .orElse(Isolation.DEFAULT);
+    }
+
+    /** Returns the attributes of {@code @Transactional} on the method or its class, or null. */
+    public @Nullable TransactionAttribute declared(Method method, Class<?> type) {
+        return attributes.get().getTransactionAttribute(method, type);
+    }
+
+    /** Combines the rules of an SDK annotation with those that Spring would apply to the method. */
+    public Predicate<Throwable> rollbackOn(
+            Method method,
+            Class<?> type,
+            Class<? extends Throwable>[] rollbackFor,
+            Class<? extends Throwable>[] noRollbackFor) {
+        TransactionAttribute spring = Objects.requireNonNullElseGet(declared(method, type), this::defaults);
+        List<RollbackRuleAttribute> own = Stream.concat(
+                        Arrays.stream(rollbackFor).map(RollbackRuleAttribute::new),
+                        Arrays.stream(noRollbackFor).map(NoRollbackRuleAttribute::new))
+                .toList();
+        RuleBasedTransactionAttribute combined = new RuleBasedTransactionAttribute();
+        combined.getRollbackRules().addAll(own);
+        if (spring instanceof RuleBasedTransactionAttribute rules) {
+            combined.getRollbackRules().addAll(rules.getRollbackRules());
+        }
+        return failure -> own.stream().anyMatch(rule -> rule.getDepth(failure) >= 0)
+                ? combined.rollbackOn(failure)
+                : spring.rollbackOn(failure);
+    }
+
+    private TransactionAttribute defaults() {
+        return Objects.requireNonNullElseGet(
+                declared(ClassUtils.getMethod(Defaults.class, "method"), Defaults.class),
+                DefaultTransactionAttribute::new);
+    }
+
+    /**
+     * Returns the transaction manager that {@code @Transactional} would choose.
+     *
+     * @param qualifier the name or qualifier given in an SDK annotation, or empty
+     */
+    public PlatformTransactionManager manager(String qualifier, Method method, Class<?> type) {
+        TransactionAttribute declared = declared(method, type);
+        String named = qualifier.isEmpty() && declared != null ? declared.getQualifier() : qualifier;
+        if (StringUtils.hasText(named)) {
+            return qualified(named);
+        }
+        String ofClass = BeanFactoryAnnotationUtils.getQualifierValue(type);
+        try {
+            return StringUtils.hasText(ofClass) ? qualified(ofClass) : requireDefaultManager();
+        } catch (NoSuchBeanDefinitionException e) {
+            return requireDefaultManager(); // The qualifier of the class has another purpose.
+        }
+    }
+
+    private PlatformTransactionManager qualified(String qualifier) {
+        return BeanFactoryAnnotationUtils.qualifiedBeanOfType(
+                beans.getAutowireCapableBeanFactory(), PlatformTransactionManager.class, qualifier);
+    }
+
+    private PlatformTransactionManager requireDefaultManager() {
+        return defaultManager().orElseGet(() -> beans.getBean(PlatformTransactionManager.class));
+    }
+
+    /** Returns the application's default transaction manager, if it has one. */
+    public Optional<PlatformTransactionManager> defaultManager() {
+        TransactionManagementConfigurer configurer =
+                beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
+        return configurer != null
+                        && configurer.annotationDrivenTransactionManager() instanceof PlatformTransactionManager chosen
+                ? Optional.of(chosen)
+                : Optional.ofNullable(
+                        beans.getBeanProvider(PlatformTransactionManager.class).getIfUnique());
+    }
+
+    /** Returns an invoker that runs methods in transactions of this manager. */
+    public TransactionalInvoker invoker(
+            TransactionManager manager, TransactionDefinition definition, Predicate<Throwable> rollbackOn) {
+        return new TransactionalInvoker(manager, definition, rollbackOn, beans);
+    }
+}

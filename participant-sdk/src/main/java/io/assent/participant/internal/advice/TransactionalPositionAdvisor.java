@@ -1,0 +1,69 @@
+package io.assent.participant.internal.advice;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.aopalliance.aop.Advice;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
+import org.springframework.aop.config.AopConfigUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.core.Ordered;
+import org.springframework.transaction.config.TransactionManagementConfigUtils;
+
+/**
+ * An advisor that runs immediately before the one for {@code @Transactional}, at whatever order the application has
+ * given that. Retries, circuit breakers and caches therefore surround a distributed transaction as they surround a
+ * local one.
+ */
+public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
+
+    private static final String TRANSACTION_ADVISOR = TransactionManagementConfigUtils.TRANSACTION_ADVISOR_BEAN_NAME;
+
+    /** The bean names of the SDK's advisors, outermost first. */
+    private static final List<String> NAMES =
+            List.of("assentDistributedTransactionAdvisor", "assentBranchAdvisor", "assentLocalTransactionAdvisor");
+
+    private final transient ConfigurableBeanFactory beans;
+
+    /** Creates the advisor. */
+    public TransactionalPositionAdvisor(Pointcut pointcut, Advice advice, ConfigurableBeanFactory beans) {
+        super(pointcut, advice);
+        this.beans = beans;
+    }
+
+    @Override
+    public int getOrder() {
+        return beans.containsBean(TRANSACTION_ADVISOR)
+                        && !beans.isCurrentlyInCreation(TRANSACTION_ADVISOR)
+                        && beans.getBean(TRANSACTION_ADVISOR) instanceof Ordered ordered
+                ? ordered.getOrder()
+                : LOWEST_PRECEDENCE;
+    }
+
+    /**
+     * Moves the definitions of the SDK's advisors directly before Spring's. Advisors of equal order run in the order of
+     * their definitions, and the default order has no room for a value in between. Other advisors keep their sequence.
+     */
+    public static void placeDefinitions(ConfigurableListableBeanFactory beans) {
+        if (!(beans instanceof BeanDefinitionRegistry registry)) {
+            return;
+        }
+        // Without a proxy creator, the annotations would be ignored.
+        AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
+        Stream<String> fromSpringOn = Arrays.stream(beans.getBeanNamesForType(Advisor.class, true, false))
+                .dropWhile(name -> !name.equals(TRANSACTION_ADVISOR))
+                .filter(name -> !NAMES.contains(name));
+        for (String name : Stream.concat(NAMES.stream(), fromSpringOn)
+                .filter(registry::containsBeanDefinition)
+                .toList()) {
+            BeanDefinition definition = registry.getBeanDefinition(name);
+            registry.removeBeanDefinition(name);
+            registry.registerBeanDefinition(name, definition);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.assent.participant.internal.branch;
+
+import org.jspecify.annotations.Nullable;
+
+/** The access of one unit of work to the resource of its branch. It is used by the unit's thread, except for cancel. */
+public interface BranchAccess {
+
+    /** Returns the first error of the resource, which may have undone work of the branch (rule P10), or null. */
+    @Nullable
+    String error();
+
+    /** Returns why the work must not commit although its method returned, or null. */
+    @Nullable
+    String violation();
+
+    /** Returns whether the current Spring transaction uses this access. */
+    boolean isUsedByCurrentTransaction();
+
+    /**
+     * Checks the isolation level of the branch.
+     *
+     * @throws org.springframework.transaction.InvalidIsolationLevelException if it is weaker than this level
+     */
+    void requireIsolation(int level);
+
+    /** Runs the action once the transaction manager has released its connection. */
+    void whenReleased(Runnable action);
+
+    /** Marks the point to which {@link #undoAttempt} returns. */
+    void beginAttempt();
+
+    /** Undoes the work since {@link #beginAttempt}, and returns whether that succeeded. */
+    boolean undoAttempt();
+
+    /** Cancels the running statement and rejects further ones. */
+    void cancel();
+
+    /** Ends the access. */
+    void end();
+}

@@ -1,0 +1,26 @@
+package io.assent.participant.internal.branch;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call of a {@code @Branch} method with a retry annotation that threw, and whose work has been undone.
+ *
+ * @param method the method
+ * @param arguments its arguments, which retry libraries pass unchanged to the next attempt
+ * @param failure the exception, for messages
+ */
+record FailedAttempt(Method method, List<@Nullable Object> arguments, String failure) {
+
+    static FailedAttempt of(MethodInvocation invocation, Throwable failure) {
+        return new FailedAttempt(invocation.getMethod(), Arrays.asList(invocation.getArguments()), failure.toString());
+    }
+
+    /** Returns whether this invocation repeats the failed one. */
+    boolean isRetriedBy(MethodInvocation invocation) {
+        return method.equals(invocation.getMethod()) && arguments.equals(Arrays.asList(invocation.getArguments()));
+    }
+}

@@ -1,0 +1,31 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.TransactionContext;
+import org.jspecify.annotations.Nullable;
+
+/** What branches need to know about the persistence contexts of an object-relational mapper. */
+public interface OrmSupport {
+
+    /** For applications without a supported mapper. */
+    OrmSupport NONE = new OrmSupport() {};
+
+    /**
+     * Makes a persistence context give its connection back. It obtains a new one when it next needs it.
+     *
+     * @param resource what is bound to the thread for a transaction manager
+     * @return false if the resource is not a supported persistence context
+     */
+    default boolean releaseConnection(Object resource) {
+        return false;
+    }
+
+    /**
+     * Watches the entities that this thread loads until the scope is closed. If one was modified and never saved, the
+     * transaction is then marked rollback-only.
+     *
+     * @param resource the request's persistence context, whose entities are watched too, or null
+     */
+    default TransactionContext.Scope watchEntities(TransactionContext context, @Nullable Object resource) {
+        return () -> {};
+    }
+}

@@ -1,0 +1,85 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.TransactionContext;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.RestrictedTransactionalEventListenerFactory;
+import org.springframework.transaction.event.TransactionalApplicationListenerMethodAdapter;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Creates the listeners for {@code @TransactionalEventListener} methods. Spring drops an event that is published
+ * outside a local transaction. If a {@code @DistributedTransactional} method publishes it, these listeners receive it
+ * at the corresponding phase of the distributed transaction instead.
+ */
+public final class TransactionalEvents extends RestrictedTransactionalEventListenerFactory {
+
+    private final UnitsOfWork units;
+
+    /** Creates a factory that takes precedence over Spring's own. */
+    public TransactionalEvents(UnitsOfWork units) {
+        this.units = units;
+        setOrder(getOrder() - 1);
+    }
+
+    @Override
+    public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
+        ApplicationListener<?> unused = super.createApplicationListener(beanName, type, method); // Validates it.
+        return new Listener(beanName, type, method);
+    }
+
+    private final class Listener extends TransactionalApplicationListenerMethodAdapter {
+
+        Listener(String beanName, Class<?> type, Method method) {
+            super(beanName, type, method);
+        }
+
+        @Override
+        public void onApplicationEvent(ApplicationEvent event) {
+            TransactionContext context = TransactionContext.current();
+            if (context == null
+                    || TransactionSynchronizationManager.isActualTransactionActive()
+                    || units.isIndependent()) {
+                super.onApplicationEvent(event);
+            } else if (context.isInitiated() && context.isActiveOnThisThread()) {
+                synchronizationsFor(event).forEach(context::registerSynchronization);
+            } else if (units.isBetweenUnits() && !isDefaultExecution()) {
+                throw new IllegalTransactionStateException("The event for " + getListenerId() + " would be dropped,"
+                        + " because another service decides this transaction and no local transaction is active."
+                        + " Publish it in a method with @Transactional or @Branch.");
+            } else {
+                super.onApplicationEvent(event);
+            }
+        }
+
+        /** Returns what Spring would register for the event in a local transaction. */
+        private List<TransactionSynchronization> synchronizationsFor(ApplicationEvent event) {
+            boolean active = TransactionSynchronizationManager.isSynchronizationActive();
+            List<TransactionSynchronization> before =
+                    active ? TransactionSynchronizationManager.getSynchronizations() : List.of();
+            reset(true, List.of());
+            TransactionSynchronizationManager.setActualTransactionActive(true);
+            try {
+                super.onApplicationEvent(event);
+                return TransactionSynchronizationManager.getSynchronizations();
+            } finally {
+                TransactionSynchronizationManager.setActualTransactionActive(false);
+                reset(active, before);
+            }
+        }
+
+        private static void reset(boolean active, List<TransactionSynchronization> synchronizations) {
+            if (TransactionSynchronizationManager.isSynchronizationActive()) {
+                TransactionSynchronizationManager.clearSynchronization();
+            }
+            if (active) {
+                TransactionSynchronizationManager.initSynchronization();
+                synchronizations.forEach(TransactionSynchronizationManager::registerSynchronization);
+            }
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.assent.participant.internal.http;
+
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import org.springframework.web.filter.OncePerRequestFilter;
+
+/** Rejects requests that carry a transaction while the SDK is disabled, because their work would commit at once. */
+public final class DisabledFilter extends OncePerRequestFilter {
+
+    @Override
+    protected boolean shouldNotFilter(HttpServletRequest request) {
+        return request.getHeader(Headers.TRANSACTION) == null;
+    }
+
+    @Override
+    protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws IOException {
+        String detail = "This service cannot take part in a distributed transaction, because assent.enabled is false."
+                + " Remove the property and restart the service.";
+        new ProblemAnswer(ProblemType.NOT_READY, detail, null).write(request, response);
+    }
+}

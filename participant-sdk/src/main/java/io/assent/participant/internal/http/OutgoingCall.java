@@ -1,0 +1,214 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.BranchField;
+import io.assent.participant.MalformedBranchFieldException;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.Headers;
+import java.net.URI;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.TransactionTimedOutException;
+
+/**
+ * One business call of a transaction, independent of the HTTP client. It adds the propagation headers and records the
+ * branches that the response names. The call is sent once, and once more only if another instance of the called service
+ * holds the branch.
+ */
+final class OutgoingCall implements AutoCloseable {
+
+    private static final String UNPROVEN = "unproven";
+    private static final Logger LOG = LoggerFactory.getLogger(OutgoingCall.class);
+
+    private final Propagator propagator;
+    private final ProvenPaths paths;
+    private final TransactionContext context;
+    private final TransactionContext.Scope inFlight;
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private final String method;
+    private final String host;
+    private final @Nullable String template;
+    private volatile URI uri;
+    private volatile String path = "";
+    private volatile boolean proven;
+    private volatile boolean awaitingResponse;
+    private volatile boolean redirected;
+
+    OutgoingCall(Propagator propagator, TransactionContext context, String method, URI uri, @Nullable String template) {
+        this.propagator = propagator;
+        this.paths = propagator.paths();
+        this.context = context;
+        this.method = method;
+        this.uri = uri;
+        this.host = host(uri);
+        this.template = template;
+        try {
+            this.inFlight = context.beginCall();
+        } catch (IllegalTransactionStateException e) {
+            // Nobody may be waiting for the thread that gets this exception.
+            LOG.error("A call to {} was not sent, because its transaction had already ended: {}", host, e.getMessage());
+            throw e;
+        }
+    }
+
+    /** Returns where the request is to be sent. */
+    URI uri() {
+        return uri;
+    }
+
+    /** Adds the headers to a request that is about to be sent. This begins the transaction if necessary. */
+    void sending(HttpHeaders headers) {
+        addHeaders(headers);
+        path = CallPath.of(method, uri, template);
+        proven = paths.contains(path);
+        headers.set(Headers.PATH, proven ? TransactionFilter.PROVEN : UNPROVEN);
+        awaitingResponse = true;
+    }
+
+    /** Records that the request ended without a response, so that it may or may not have been executed. */
+    void failed(Throwable failure) {
+        if (awaitingResponse && !context.repeatableCalls() && !Connecting.failed(failure)) {
+            abort(AbortReason.Code.INITIATOR, "A call to " + host + " ended without an answer: " + failure);
+        }
+    }
+
+    /**
+     * Records the response.
+     *
+     * @return whether its body must be passed to {@link #conflict}
+     */
+    boolean responded(int status, HttpHeaders headers) {
+        awaitingResponse = false;
+        List<String> lines = headers.getOrEmpty(Headers.BRANCH);
+        Optional<BranchField.Answer> told = lines.isEmpty() ? Optional.empty() : note(lines);
+        boolean success = status >= 200 && status < 300;
+        told.ifPresent(answer -> learn(success, answer.ended()));
+        if (lines.isEmpty() && proven && success) {
+            missing();
+        }
+        return Conflict.isPossible(status, headers);
+    }
+
+    /**
+     * Examines the body of a 409 response. If the branch with the earlier work is gone, the transaction must not commit,
+     * whatever the application makes of the response (rule L8).
+     *
+     * @return whether to send the request again, to {@link #uri}
+     */
+    boolean conflict(byte[] body) {
+        Conflict conflict = Conflict.read(body, uri);
+        if (conflict.lost()) {
+            abort(
+                    AbortReason.Code.BRANCH_MISMATCH,
+                    host + " has lost the branch in which earlier calls worked, and their work with it");
+        }
+        URI holder = conflict.there();
+        if (holder == null || redirected) {
+            return false;
+        }
+        redirected = true;
+        uri = holder;
+        return true;
+    }
+
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true)) {
+            inFlight.close();
+        }
+    }
+
+    private void addHeaders(HttpHeaders headers) {
+        TransactionId transaction = context.id();
+        Duration left = context.timeLeft().truncatedTo(ChronoUnit.MILLIS);
+        if (left.isZero()) {
+            abort(AbortReason.Code.TIMEOUT, "the time was over before a call to " + host + " was sent");
+            throw new TransactionTimedOutException(
+                    "The time of transaction " + transaction + " is over: no call to " + host + " is sent");
+        }
+        headers.set(Headers.TRANSACTION, transaction.toString());
+        headers.set(Headers.PROTOCOL, context.protocol().name());
+        headers.set(Headers.COORDINATOR, propagator.coordinators());
+        headers.set(Headers.TIMEOUT, left.toString());
+        if (!context.protocol().allowsShortcuts() || !propagator.votesAreTaken()) {
+            headers.remove(Headers.PREPARE);
+        }
+        setOrRemove(headers, Headers.BRANCHES, BranchField.writeLive(context.liveAt(host)));
+        setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(context.waiting()));
+    }
+
+    private static void setOrRemove(HttpHeaders headers, String name, String value) {
+        if (value.isEmpty()) {
+            headers.remove(name);
+        } else {
+            headers.set(name, value);
+        }
+    }
+
+    private Optional<BranchField.Answer> note(List<String> lines) {
+        try {
+            BranchField.Answer answer = BranchField.readAnswer(lines);
+            if (answer.refusal() != null) {
+                context.setRollbackOnly(answer.refusal());
+            }
+            context.answered(host, answer.members());
+            return Optional.of(answer);
+        } catch (MalformedBranchFieldException e) {
+            abort(
+                    AbortReason.Code.INITIATOR,
+                    "The answer of " + host + " has a field " + Headers.BRANCH + " that cannot be understood: "
+                            + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Notes what an answer with the field says of its path. Where this service decides over the transaction, the
+     * coordinators first compare what it has seen with what was enlisted: a gateway that asks several services for one
+     * call, and passes the field of one of them on, proves nothing.
+     */
+    private void learn(boolean success, boolean ended) {
+        if (!ended) {
+            paths.remove(path);
+        } else if (success && context.isInitiated()) {
+            context.afterCommit(new Proof(paths, path));
+        } else if (success) {
+            paths.add(path);
+        }
+    }
+
+    /** A path is proven once. */
+    private record Proof(ProvenPaths paths, String path) implements Runnable {
+        @Override
+        public void run() {
+            paths.add(path);
+        }
+    }
+
+    /** The service relied on the field, and enlisted nothing: what it did is not known, so it must not be left out. */
+    private void missing() {
+        paths.distrust(path);
+        abort(
+                AbortReason.Code.BRANCH_MISMATCH,
+                "The answer to " + path + " came without the header " + Headers.BRANCH + ", which earlier ones had:"
+                        + " something between drops it now, or another service answered. Have gateways pass on"
+                        + " response headers that begin with Assent-. It may be tried anew at once");
+    }
+
+    private void abort(AbortReason.Code code, String why) {
+        context.setRollbackOnly(new AbortReason(code, null, why));
+    }
+
+    private static String host(URI uri) {
+        return uri.getScheme() + "://" + uri.getRawAuthority();
+    }
+}

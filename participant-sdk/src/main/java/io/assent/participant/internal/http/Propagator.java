@@ -1,0 +1,48 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.TransactionContext;
+import java.net.URI;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the outgoing calls of transactions, for every kind of HTTP client. This class is thread-safe. */
+public final class Propagator {
+
+    private final String coordinators;
+    private final BooleanSupplier votesAreTaken;
+    private final ProvenPaths paths = new ProvenPaths();
+
+    /**
+     * Creates the propagator.
+     *
+     * @param coordinators the base URLs that are sent to called services as a hint
+     * @param votesAreTaken whether the coordinators accept early votes; if not, none is requested
+     */
+    public Propagator(List<URI> coordinators, BooleanSupplier votesAreTaken) {
+        this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
+        this.votesAreTaken = votesAreTaken;
+    }
+
+    /**
+     * Registers a call, which the caller must close.
+     *
+     * @param template the URI template, or null
+     */
+    OutgoingCall start(TransactionContext context, String method, URI uri, @Nullable String template) {
+        return new OutgoingCall(this, context, method, uri, template);
+    }
+
+    String coordinators() {
+        return coordinators;
+    }
+
+    boolean votesAreTaken() {
+        return votesAreTaken.getAsBoolean();
+    }
+
+    ProvenPaths paths() {
+        return paths;
+    }
+}

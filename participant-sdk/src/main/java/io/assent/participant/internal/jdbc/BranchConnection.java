@@ -1,0 +1,114 @@
+package io.assent.participant.internal.jdbc;
+
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A handle on the connection of a branch, as the application sees it. Only the coordinator's decision ends a branch,
+ * so {@code commit} and {@code close} do not reach the database. Savepoints work as usual.
+ */
+final class BranchConnection {
+
+    private final BranchSession session;
+    private final Connection proxy;
+    private boolean closed;
+
+    /** Whether this handle has changed data since its last {@code commit}. */
+    private boolean changed;
+
+    BranchConnection(BranchSession session) {
+        this.session = session;
+        this.proxy = JdbcProxies.of(Connection.class, "connection of a branch", this::onConnection);
+    }
+
+    Connection proxy() {
+        return proxy;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    private @Nullable Object onConnection(Object self, Method method, Object @Nullable [] args) throws Throwable {
+        Object argument = args == null ? null : args[0];
+        switch (method.getName()) {
+            case "isClosed" -> {
+                return session.isOver();
+            }
+            case "getAutoCommit" -> {
+                return false;
+            }
+            case "setAutoCommit", "setReadOnly", "clearWarnings" -> {}
+            case "close", "abort" -> close();
+            case "commit" -> commit();
+            case "setTransactionIsolation" -> session.checkIsolation((Integer) Objects.requireNonNull(argument));
+            default -> {
+                return argument == BranchSession.class ? unwrap(method) : delegate(method, args);
+            }
+        }
+        return null;
+    }
+
+    private Object unwrap(Method method) {
+        return "unwrap".equals(method.getName()) ? session : (Object) true;
+    }
+
+    private void close() {
+        if (!closed) {
+            closed = true;
+            session.released(this);
+        }
+    }
+
+    private void commit() throws Throwable {
+        if (changed) {
+            session.beforeCommit();
+            changed = false;
+        }
+    }
+
+    private void rollBack() {
+        if (changed) {
+            session.violate("the application called rollback() on the branch's connection. Use a savepoint to undo"
+                    + " part of the work, or @Transactional(propagation = REQUIRES_NEW) for independent work");
+        }
+    }
+
+    private @Nullable Object delegate(Method method, Object @Nullable [] args) throws Throwable {
+        if (args == null && "rollback".equals(method.getName())) {
+            rollBack();
+            return null;
+        }
+        if (session.isOver()
+                && (method.getName().equals("setSchema") || method.getName().equals("setCatalog"))) {
+            return null; // A wrapper resets the schema, which the session has restored already.
+        }
+        Object result = session.onConnection(method, args);
+        if (!(result instanceof Statement statement)) {
+            return result;
+        }
+        String prepared = args != null && args[0] instanceof String sql ? sql : "";
+        return JdbcProxies.of(
+                method.getReturnType().asSubclass(Statement.class),
+                statement,
+                (self, called, with) -> onStatement(statement, prepared, called, with));
+    }
+
+    private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
+            throws Throwable {
+        String name = method.getName();
+        boolean executes = name.startsWith("execute");
+        if (!executes && !"addBatch".equals(name)) {
+            return "getConnection".equals(name) ? proxy : JdbcProxies.pass(statement, method, args);
+        }
+        String sql = args != null && args[0] instanceof String given ? given : prepared;
+        session.check(statement, sql);
+        Object result =
+                executes ? session.execute(statement, sql, method, args) : JdbcProxies.pass(statement, method, args);
+        changed = changed || SqlEffect.of(sql) == SqlEffect.CHANGES;
+        return result;
+    }
+}

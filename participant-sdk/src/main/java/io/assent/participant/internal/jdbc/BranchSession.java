@@ -1,0 +1,303 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.participant.internal.branch.BranchAccess;
+import io.assent.participant.internal.branch.BranchRead;
+import io.assent.participant.internal.branch.OutsideWork;
+import io.assent.participant.spi.ResourceBranch;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
+import java.sql.SQLRecoverableException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.InvalidIsolationLevelException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * One use of a branch's connection: a unit of work, or a series of queries outside a unit. The session records errors,
+ * can cancel the running statement, and restores session settings such as the schema when it ends. The application
+ * sees it through one or more {@link BranchConnection} handles.
+ */
+final class BranchSession implements BranchAccess {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BranchSession.class);
+
+    /** The lease under which queries run outside a unit, and the data source that rejects changes meanwhile. */
+    private record Reading(BranchRead lease, WatchedDataSource dataSource) {}
+
+    private final Connection target;
+    private final DatabaseTraits traits;
+    private final SessionSettings settings;
+    private final @Nullable Reading reading;
+    private volatile @Nullable Statement running;
+    private volatile @Nullable String error;
+    private volatile @Nullable String violation;
+    private volatile @Nullable SQLException lost;
+    private volatile boolean cancelled;
+    private volatile boolean over;
+    private @Nullable BranchConnection first;
+    private @Nullable Runnable onRelease;
+    private @Nullable Savepoint attempt;
+
+    private BranchSession(Connection target, DatabaseTraits traits, @Nullable Reading reading) {
+        this.target = target;
+        this.traits = traits;
+        this.settings = traits.sessionSettings().apply(target);
+        this.reading = reading;
+    }
+
+    static BranchSession forUnit(ResourceBranch branch, DatabaseTraits traits) {
+        return new BranchSession(branch.connection(), traits, null);
+    }
+
+    static BranchSession forReading(BranchRead lease, DatabaseTraits traits, WatchedDataSource dataSource) {
+        BranchSession session = new BranchSession(lease.connection(), traits, new Reading(lease, dataSource));
+        lease.onClose(session::end);
+        return session;
+    }
+
+    /**
+     * Returns a new handle.
+     *
+     * @param user the user that the application asked for, or null
+     */
+    Connection open(@Nullable String user) throws SQLException {
+        if (user != null
+                && !user.equalsIgnoreCase(target.getMetaData().getUserName().split("@", -1)[0])) {
+            endIfReading();
+            throw new SQLException("A branch cannot switch to the database user \"" + user + "\", because it uses one"
+                    + " connection. Connect as the pool's user and use SET ROLE instead.");
+        }
+        BranchConnection handle = new BranchConnection(this);
+        if (first == null) {
+            first = handle;
+        }
+        return handle.proxy();
+    }
+
+    boolean hasConnection() {
+        return first != null;
+    }
+
+    boolean isReading() {
+        return reading != null;
+    }
+
+    boolean isOver() {
+        return over;
+    }
+
+    void endIfReading() {
+        if (reading != null) {
+            reading.lease().close();
+        }
+    }
+
+    /** The application has closed this handle. */
+    void released(BranchConnection handle) {
+        endIfReading();
+        Runnable action = onRelease;
+        if (handle == first && action != null) {
+            onRelease = null;
+            action.run();
+        }
+    }
+
+    /** Records that the work of this session must not commit. */
+    void violate(String reason) {
+        violation = reason;
+    }
+
+    /** Calls a method of the branch's connection. */
+    @Nullable
+    Object onConnection(Method method, Object @Nullable [] args) throws Throwable {
+        return whileUsable(() -> {
+            if (method.getName().equals("setSchema") || method.getName().equals("setCatalog")) {
+                settings.saveSchema();
+            }
+            return JdbcProxies.pass(target, method, args);
+        });
+    }
+
+    /** Does what the database would do at the commit of a local transaction that has changed data. */
+    void beforeCommit() throws Throwable {
+        whileUsable(() -> {
+            settings.beforeCommit();
+            return null;
+        });
+    }
+
+    /** Checks SQL before it is executed or added to a batch. */
+    void check(Statement statement, String sql) throws SQLException {
+        if (reading != null && (SqlEffect.of(sql) == SqlEffect.CHANGES || OutsideConnection.isUpdatable(statement))) {
+            throw reading.dataSource().changeOutsideUnit(sql);
+        }
+        if (traits.commits(sql)) {
+            throw new WorkOutsideBranchException(
+                    "\"" + OutsideWork.abbreviate(sql) + "\" would commit the branch before"
+                            + " the outcome of the distributed transaction is known. Remove the statement, or run it in a"
+                            + " method with @Transactional(propagation = NOT_SUPPORTED).");
+        }
+    }
+
+    /** Executes a statement. */
+    @Nullable
+    Object execute(Statement statement, String sql, Method method, Object @Nullable [] args) throws Throwable {
+        // Set before the check in whileUsable: either cancel() sees the statement, or the check sees the flag.
+        running = statement;
+        try {
+            return whileUsable(() -> {
+                settings.saveBefore(sql);
+                return JdbcProxies.pass(statement, method, args);
+            });
+        } finally {
+            running = null;
+        }
+    }
+
+    private @Nullable Object whileUsable(ThrowingCall call) throws Throwable {
+        if (over) {
+            throw new SQLException("The unit of work is over: finish everything that uses the database before the"
+                    + " method annotated with @Branch or @DistributedTransactional returns");
+        }
+        if (cancelled) {
+            throw new SQLException("The distributed transaction aborts: this unit of work will be rolled back");
+        }
+        if (lost != null) {
+            throw new SQLNonTransientConnectionException(
+                    "The branch has lost its database connection and its earlier work. Retry the whole distributed"
+                            + " transaction instead of the statement.",
+                    "08003",
+                    lost);
+        }
+        try {
+            return reading == null ? call.run() : reading.lease().run(call);
+        } catch (SQLException failure) {
+            record(failure);
+            throw failure;
+        }
+    }
+
+    private void record(SQLException failure) {
+        if (error == null) {
+            error = failure.toString();
+        }
+        String state = Objects.requireNonNullElse(failure.getSQLState(), "");
+        // Class 08 is a connection error. MariaDB's driver reports 25S03 after it has reconnected.
+        if (state.startsWith("08") || state.equals("25S03") || failure instanceof SQLRecoverableException) {
+            lost = failure;
+            violate("the database connection was lost: " + failure);
+        }
+    }
+
+    @Override
+    public @Nullable String error() {
+        return error;
+    }
+
+    @Override
+    public @Nullable String violation() {
+        return violation;
+    }
+
+    @Override
+    public boolean isUsedByCurrentTransaction() {
+        return TransactionSynchronizationManager.getResourceMap().values().stream()
+                .anyMatch(bound -> bound instanceof ConnectionHolder holder && isBehind(holder));
+    }
+
+    private boolean isBehind(ConnectionHolder holder) {
+        try {
+            Connection connection = holder.getConnection();
+            return connection.isWrapperFor(BranchSession.class) && connection.unwrap(BranchSession.class) == this;
+        } catch (SQLException | IllegalArgumentException e) {
+            LOG.debug("Failed to unwrap a connection", e);
+            return false;
+        }
+    }
+
+    @Override
+    public void requireIsolation(int level) {
+        try {
+            checkIsolation(level);
+        } catch (SQLException e) {
+            throw new InvalidIsolationLevelException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Fails unless the branch has at least this isolation level. */
+    void checkIsolation(int level) throws SQLException {
+        if (level > target.getTransactionIsolation()) {
+            throw new SQLException("The isolation level of a branch is chosen when it is opened, and this method needs"
+                    + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
+                    + " the first method that works in the branch.");
+        }
+    }
+
+    @Override
+    public void whenReleased(Runnable action) {
+        if (first == null || first.isClosed()) {
+            action.run();
+        } else {
+            onRelease = action;
+        }
+    }
+
+    @Override
+    public void beginAttempt() {
+        try {
+            attempt = target.setSavepoint();
+        } catch (SQLException e) {
+            record(e);
+        }
+    }
+
+    @Override
+    public boolean undoAttempt() {
+        if (attempt == null || cancelled || lost != null) {
+            return false;
+        }
+        try {
+            target.rollback(attempt);
+            violation = null;
+            return true;
+        } catch (SQLException e) {
+            record(e); // A deadlock on MariaDB or MySQL has rolled the whole branch back.
+            return false;
+        }
+    }
+
+    @Override
+    public void cancel() {
+        cancelled = true;
+        Statement current = running;
+        if (current != null) {
+            try {
+                current.cancel();
+            } catch (SQLException e) {
+                LOG.debug("Failed to cancel a statement", e);
+            }
+        }
+    }
+
+    @Override
+    public void end() {
+        over = true;
+        onRelease = null;
+        try {
+            if (lost == null && (reading == null || reading.lease().isOpen())) {
+                settings.restore();
+            }
+        } catch (SQLException e) {
+            record(e);
+        }
+    }
+}

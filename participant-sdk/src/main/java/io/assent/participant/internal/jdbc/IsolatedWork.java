@@ -1,0 +1,26 @@
+package io.assent.participant.internal.jdbc;
+
+import java.util.Set;
+
+/**
+ * Recognizes library code that opens a second connection so that its work survives a rollback. Table-based ID
+ * generators are the main example: they keep a reserved block of IDs in memory, and would hand it out twice if the
+ * reservation were rolled back with the branch.
+ */
+final class IsolatedWork {
+
+    private static final Set<String> CALLERS = Set.of(
+            "org.hibernate.resource.transaction.backend.jdbc.internal.JdbcIsolationDelegate",
+            "org.springframework.jdbc.support.incrementer.MySQLMaxValueIncrementer");
+
+    /** Enough for the wrappers of a data source and the library's own frames. */
+    private static final int MAX_FRAMES = 64;
+
+    private IsolatedWork() {}
+
+    /** Returns whether such code is running on this thread. */
+    static boolean isUnderWay() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(MAX_FRAMES).anyMatch(frame -> CALLERS.contains(frame.getClassName())));
+    }
+}

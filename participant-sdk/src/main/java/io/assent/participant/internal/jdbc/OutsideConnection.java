@@ -1,0 +1,82 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.TransactionContext;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection that belongs to no branch. Each statement is looked at when it is run, not the connection when it is
+ * opened: one that a thread has kept may meet a distributed transaction later.
+ */
+final class OutsideConnection {
+
+    private final Connection target;
+    private final ReadOnlySession session;
+    private final WatchedDataSource dataSource;
+
+    private OutsideConnection(Connection target, WatchedDataSource dataSource) {
+        this.target = target;
+        this.session = new ReadOnlySession(target);
+        this.dataSource = dataSource;
+    }
+
+    /** Watches a connection of this data source. */
+    static Connection watch(Connection connection, WatchedDataSource dataSource) {
+        return JdbcProxies.of(
+                Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
+    }
+
+    private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+        if (args != null && args[0] == WatchedDataSource.class) {
+            return "unwrap".equals(method.getName()) ? dataSource : (Object) true;
+        }
+        if ("close".equals(method.getName())) {
+            session.leave();
+        }
+        Object result = JdbcProxies.pass(target, method, args);
+        if (!(result instanceof Statement statement)) {
+            return result;
+        }
+        String prepared = args != null && args[0] instanceof String sql ? sql : "";
+        return JdbcProxies.of(
+                method.getReturnType().asSubclass(Statement.class),
+                statement,
+                (self, called, with) -> "getConnection".equals(called.getName())
+                        ? proxy
+                        : onStatement(statement, prepared, called, with));
+    }
+
+    private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
+            throws Throwable {
+        if (!method.getName().startsWith("execute") && !"addBatch".equals(method.getName())) {
+            return JdbcProxies.pass(statement, method, args);
+        }
+        if (TransactionContext.current() == null) {
+            session.set(false);
+            return JdbcProxies.pass(statement, method, args);
+        }
+        String sql = args != null && args[0] instanceof String given ? given : prepared;
+        SqlEffect effect = SqlEffect.of(sql);
+        if (effect == SqlEffect.CHANGES || isUpdatable(statement)) {
+            dataSource.refuseChange(sql);
+        }
+        session.set(effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql) && !dataSource.mayChange());
+        try {
+            return JdbcProxies.pass(statement, method, args);
+        } catch (SQLException e) {
+            if (session.hasRefused(e)) {
+                dataSource.refuseChange(sql);
+            }
+            throw e;
+        }
+    }
+
+    /** Whether rows can be changed through what its query finds. */
+    static boolean isUpdatable(Statement statement) throws SQLException {
+        return statement.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE;
+    }
+}

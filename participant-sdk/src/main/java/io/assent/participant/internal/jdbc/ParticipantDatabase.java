@@ -1,0 +1,131 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.branch.BranchAccess;
+import io.assent.participant.spi.BranchResource;
+import io.assent.participant.spi.Ledger;
+import io.assent.participant.spi.ResourceBranch;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import javax.sql.XADataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+
+/** The participant's database: the application's pool, the dialect, and the SDK's own pool for branches. */
+public final class ParticipantDatabase implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ParticipantDatabase.class);
+
+    /**
+     * The participant's database settings.
+     *
+     * @param participant the participant ID
+     * @param connections how many branches may be live at once, or null to follow the application's pool
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     * @param bypassWrappers whether to accept a wrapper that cannot apply in a branch
+     */
+    public record Settings(
+            String participant, @Nullable Integer connections, Duration timeout, boolean bypassWrappers) {}
+
+    /**
+     * The database once its tables exist.
+     *
+     * @param resource its branches
+     * @param ledger its incarnations and horizons
+     * @param access creates the access of a unit of work to its branch
+     */
+    public record Opened(BranchResource resource, Ledger ledger, Function<ResourceBranch, BranchAccess> access) {}
+
+    private final String participant;
+    private final WatchedDataSource dataSource;
+    private final Dialect dialect;
+    private final XaPool pool;
+
+    /**
+     * Finds the pool behind the data source and checks the database.
+     *
+     * @param bean the participant's data source, with all of its wrappers
+     * @param name its bean name, for messages
+     * @param xaDataSource the application's own XA data source, or null to derive one from the pool
+     * @throws StartupRefusedException if branches would not be safe or could not be opened
+     */
+    public ParticipantDatabase(DataSource bean, String name, @Nullable XADataSource xaDataSource, Settings settings)
+            throws SQLException {
+        this.participant = settings.participant();
+        this.dataSource = PoolLocator.locate(bean, name, settings.bypassWrappers());
+        PoolSettings like = PoolSettings.of(dataSource.target());
+        int connections = Objects.requireNonNullElse(settings.connections(), like.size());
+        try (Connection connection = dataSource.target().getConnection()) {
+            this.dialect = Dialects.of(connection);
+            dialect.makeReady(connection, connections);
+        }
+        dataSource.guardWith(dialect.guard());
+        if (like.url() != null) {
+            dialect.checkUrl(like.url());
+        }
+        this.pool = new XaPool(
+                xaDataSource != null ? () -> xaDataSource : XaDataSources.like(like, name, settings.timeout()),
+                dialect,
+                "assent-" + participant,
+                connections,
+                like,
+                settings.timeout());
+    }
+
+    /**
+     * Lets a lazy proxy learn its defaults from an ordinary connection. It would otherwise remember those of the first
+     * branch, and later local transactions would never switch auto-commit off.
+     */
+    public static void initializeLazyProxy(DataSource bean) {
+        LazyConnectionDataSourceProxy lazy = DataSourceChain.unwrap(bean, LazyConnectionDataSourceProxy.class);
+        try {
+            if (lazy != null) {
+                lazy.checkDefaultConnectionProperties();
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("A lazy data source provides no connection at startup", e);
+        }
+    }
+
+    /** Returns the bean name of the intercepted data source. */
+    public String dataSourceName() {
+        return dataSource.name();
+    }
+
+    /** Returns whether the participant's tables exist. */
+    public boolean hasTables() throws SQLException {
+        return Schema.isIn(pool.spares());
+    }
+
+    /**
+     * Creates or validates the tables, and binds the data source to the participant.
+     *
+     * @throws StartupRefusedException if the tables are missing or belong to another participant
+     */
+    public Opened open(Schema schema) throws SQLException {
+        schema.apply(pool.spares(), dialect);
+        DatabaseTraits traits;
+        try (Connection connection = pool.spares().getConnection()) {
+            traits = DatabaseTraits.of(dialect, connection);
+        }
+        XaDatabase resource =
+                new XaDatabase(participant, pool, new FactStore(participant, pool.spares(), dialect, traits), dialect);
+        resource.requireRecovery();
+        DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
+        ledger.open();
+        dataSource.bindToParticipant(traits);
+        return new Opened(resource, ledger, branch -> BranchSession.forUnit(branch, traits));
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+}

@@ -1,0 +1,71 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.StartupRefusedException;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import javax.sql.DataSource;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ClassUtils;
+
+/** Finds the intercepted pool behind the participant's data source, and rejects arrangements that are not safe. */
+final class PoolLocator {
+
+    /** The packages of the pools whose {@code getConnection} does nothing that a branch needs. */
+    private static final List<String> POOLS =
+            List.of("com.zaxxer.hikari.", "org.apache.tomcat.jdbc.pool.", "org.apache.commons.dbcp2.");
+
+    private PoolLocator() {}
+
+    /**
+     * Takes one connection through the wrappers to see where it comes from.
+     *
+     * @throws StartupRefusedException if there are several databases, or a wrapper would not apply in a branch
+     */
+    static WatchedDataSource locate(DataSource bean, String name, boolean bypassWrappers) throws SQLException {
+        if (DataSourceChain.isRouting(bean)) {
+            throw new StartupRefusedException(
+                    "The data source \"" + name + "\" chooses among several databases ("
+                            + AopUtils.getTargetClass(bean).getSimpleName()
+                            + "), and a participant is one: branches would always work in the same.",
+                    "Define the database of this participant as a bean of its own, and name it in"
+                            + " assent.participant.data-source. A branch that is led to another one is refused.");
+        }
+        WatchedDataSource found;
+        try (Connection connection = bean.getConnection()) {
+            if (!WatchedDataSource.wraps(connection, WatchedDataSource.class)) {
+                throw new StartupRefusedException(
+                        "Unable to intercept the connections of the data source \"" + name + "\".",
+                        "Declare the connection pool as a bean, and make sure that the connections of its wrappers"
+                                + " delegate unwrap and isWrapperFor. Do not inject the pool into a BeanPostProcessor"
+                                + " or a BeanFactoryPostProcessor.");
+            }
+            found = connection.unwrap(WatchedDataSource.class);
+        }
+        Class<?> type = ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(found.target()));
+        if (!bypassWrappers && addsBehavior(found.target(), type)) {
+            throw new StartupRefusedException(
+                    "A branch would bypass the getConnection method of " + type.getName() + " (data source \"" + name
+                            + "\"), and with it any tenant, role or logging that the method sets up.",
+                    "Declare a plain connection pool as a bean and wrap that bean, for example in a"
+                            + " DelegatingDataSource. If branches do not need the method, set"
+                            + " assent.participant.bypass-wrappers=true.");
+        }
+        return found;
+    }
+
+    private static boolean addsBehavior(DataSource dataSource, Class<?> type) {
+        Method getConnection = ClassUtils.getMethodIfAvailable(type, "getConnection");
+        if (getConnection == null || type.isInterface()) {
+            return false;
+        }
+        String owner = getConnection.getDeclaringClass().getName();
+        if (POOLS.stream().anyMatch(owner::startsWith)
+                || owner.startsWith("org.springframework.jdbc.datasource.Abstract")) {
+            return false;
+        }
+        return PoolSettings.of(dataSource).url() != null || DataSourceChain.holdsDataSource(type);
+    }
+}

@@ -1,0 +1,162 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.DatabaseGuard;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.branch.BranchRead;
+import io.assent.participant.internal.branch.InterceptedDataSource;
+import io.assent.participant.internal.branch.OutsideWork;
+import io.assent.participant.internal.branch.UnitsOfWork;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Decides which connection a {@code DataSource} of the application returns.
+ *
+ * <p>The participant's data source returns the branch's connection inside a unit of work, and also outside of one if
+ * the branch has earlier work that a query must see. Any other connection comes from the pool and may only read during
+ * a distributed transaction.
+ */
+final class WatchedDataSource {
+
+    @FunctionalInterface
+    private interface ConnectionSource {
+        Connection open() throws SQLException;
+    }
+
+    private final DataSource target;
+    private final String name;
+    private final UnitsOfWork units;
+    private final OutsideWork outsideWork;
+    private volatile DatabaseGuard guard = DatabaseGuard.NONE;
+    private volatile @Nullable DatabaseTraits participant;
+
+    private WatchedDataSource(DataSource target, String name, UnitsOfWork units) {
+        this.target = target;
+        this.name = name;
+        this.units = units;
+        this.outsideWork = new OutsideWork(units);
+    }
+
+    /** Returns a proxy of the data source. It has the same class, if that class can be extended. */
+    static DataSource watch(DataSource target, String name, UnitsOfWork units) {
+        if (target instanceof InterceptedDataSource) {
+            return target;
+        }
+        WatchedDataSource watched = new WatchedDataSource(target, name, units);
+        ClassLoader targetLoader = target.getClass().getClassLoader();
+        boolean visible =
+                ClassUtils.isVisible(InterceptedDataSource.class, targetLoader); // False for a server's own pool.
+        ProxyFactory proxy = new ProxyFactory(target);
+        proxy.addInterface(InterceptedDataSource.class);
+        proxy.setProxyTargetClass(visible && canBeSubclassed(target.getClass()));
+        proxy.addAdvice((MethodInterceptor)
+                call -> "getConnection".equals(call.getMethod().getName())
+                        ? watched.connection(call.getArguments())
+                        : call.proceed());
+        return (DataSource) proxy.getProxy(visible ? targetLoader : InterceptedDataSource.class.getClassLoader());
+    }
+
+    private static boolean canBeSubclassed(Class<?> type) {
+        return !Proxy.isProxyClass(type)
+                && !Modifier.isFinal(type.getModifiers())
+                && Arrays.stream(type.getMethods())
+                        .filter(method -> method.getDeclaringClass() != Object.class)
+                        .noneMatch(method -> Modifier.isFinal(method.getModifiers()));
+    }
+
+    /** Returns the name of the bean. */
+    String name() {
+        return name;
+    }
+
+    /** Returns the data source behind the interception. */
+    DataSource target() {
+        return target;
+    }
+
+    /** Passes all connections through this guard from now on. */
+    void guardWith(DatabaseGuard databaseGuard) {
+        guard = databaseGuard;
+    }
+
+    /** Makes this the data source of the participant. */
+    void bindToParticipant(DatabaseTraits traits) {
+        participant = traits;
+    }
+
+    /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
+    boolean mayChange() {
+        return units.mayCommitAlone() || IsolatedWork.isUnderWay();
+    }
+
+    /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
+    void refuseChange(String sql) {
+        if (TransactionContext.current() != null && !mayChange()) {
+            throw changeOutsideUnit(sql);
+        }
+    }
+
+    /** Returns the error for a statement that changes data outside a unit of work. */
+    WorkOutsideBranchException changeOutsideUnit(String sql) {
+        return outsideWork.ofStatement(name, participant != null, sql);
+    }
+
+    private Connection connection(@Nullable Object[] login) throws SQLException {
+        ConnectionSource pool = login.length == 0
+                ? target::getConnection
+                : () -> target.getConnection((String) login[0], (String) login[1]);
+        BranchSession session = units.activeAccess().orElse(null) instanceof BranchSession active ? active : null;
+        DatabaseTraits traits = participant;
+        if (traits == null) {
+            return otherConnection(pool, session != null);
+        }
+        if (session == null) {
+            BranchRead read = units.beginRead().orElse(null);
+            session = read == null ? null : BranchSession.forReading(read, traits, this);
+        }
+        if (session == null) {
+            return outside(pool);
+        }
+        // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
+        if ((session.isReading() || session.hasConnection()) && IsolatedWork.isUnderWay()) {
+            session.endIfReading();
+            return guard.connection(pool.open());
+        }
+        return session.open(login.length == 0 ? null : (String) login[0]);
+    }
+
+    /** A data source other than the participant's may still be a wrapper or a router that leads to it. */
+    private Connection otherConnection(ConnectionSource pool, boolean inUnit) throws SQLException {
+        Connection connection = pool.open();
+        if (wraps(connection, BranchSession.class) || wraps(connection, WatchedDataSource.class)) {
+            return connection;
+        }
+        if (inUnit) {
+            connection.close();
+            throw outsideWork.ofOtherDatabase(name);
+        }
+        return outside(() -> connection);
+    }
+
+    private Connection outside(ConnectionSource pool) throws SQLException {
+        return OutsideConnection.watch(guard.connection(pool.open()), this);
+    }
+
+    /** Returns whether the connection leads to an object of this type. */
+    static boolean wraps(Connection connection, Class<?> type) {
+        try {
+            return connection.isWrapperFor(type);
+        } catch (SQLException e) {
+            return false; // The driver does not implement the method, and no connection of the SDK is in front of it.
+        }
+    }
+}

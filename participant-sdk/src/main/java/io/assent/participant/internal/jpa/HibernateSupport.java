@@ -1,0 +1,128 @@
+package io.assent.participant.internal.jpa;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.branch.OrmSupport;
+import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.protocol.AbortReason;
+import org.hibernate.Hibernate;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.event.service.spi.EventListenerRegistry;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.MergeContext;
+import org.hibernate.event.spi.MergeEvent;
+import org.hibernate.event.spi.MergeEventListener;
+import org.hibernate.persister.entity.EntityPersister;
+import org.jspecify.annotations.Nullable;
+import org.springframework.orm.jpa.EntityManagerHolder;
+
+/** Connects Hibernate's sessions to branches, and watches for entity changes that no session would flush. */
+public final class HibernateSupport implements OrmSupport {
+
+    private static final ThreadLocal<@Nullable EntitySnapshots> WATCHED = new ThreadLocal<>();
+    private final UnitsOfWork units;
+    private volatile boolean listening;
+
+    /** Creates the support for one application. */
+    public HibernateSupport(UnitsOfWork units) {
+        this.units = units;
+    }
+
+    private static @Nullable SessionImplementor sessionOf(@Nullable Object resource) {
+        return resource instanceof EntityManagerHolder holder
+                        && holder.getEntityManager().getDelegate() instanceof SessionImplementor session
+                ? session
+                : null;
+    }
+
+    @Override
+    public boolean releaseConnection(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        if (session != null) {
+            session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
+        }
+        return session != null;
+    }
+
+    /** Registers the listeners on which {@link #watchEntities} relies. */
+    public void listenTo(SessionFactoryImplementor factory) {
+        EventListenerRegistry listeners = factory.getEventListenerRegistry();
+        listeners
+                .getEventListenerGroup(EventType.POST_LOAD)
+                .appendListener(event -> record(event.getEntity(), event.getPersister()));
+        listeners
+                .getEventListenerGroup(EventType.POST_INSERT)
+                .appendListener(event -> record(event.getEntity(), event.getPersister()));
+        listeners
+                .getEventListenerGroup(EventType.POST_UPDATE)
+                .appendListener(event -> record(event.getEntity(), event.getPersister()));
+        listeners.getEventListenerGroup(EventType.POST_DELETE).appendListener(event -> release(event.getEntity()));
+        listeners.getEventListenerGroup(EventType.EVICT).appendListener(event -> release(event.getObject()));
+        listeners.getEventListenerGroup(EventType.MERGE).appendListener(new Merges());
+        listening = true;
+    }
+
+    private void record(Object entity, EntityPersister persister) {
+        EntitySnapshots snapshots = WATCHED.get();
+        if (snapshots != null && (snapshots.contains(entity) || !units.isIndependent())) {
+            snapshots.record(entity, persister, persister.getValues(entity));
+        }
+    }
+
+    private void release(Object entity) {
+        EntitySnapshots snapshots = WATCHED.get();
+        if (snapshots != null && Hibernate.isInitialized(entity)) {
+            snapshots.release(Hibernate.unproxy(entity));
+        }
+    }
+
+    /** A merge saves the current state of a detached entity. */
+    private static final class Merges implements MergeEventListener {
+
+        @Override
+        public void onMerge(MergeEvent event) {
+            EntitySnapshots snapshots = WATCHED.get();
+            if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
+                snapshots.merged(Hibernate.unproxy(event.getOriginal()));
+            }
+        }
+
+        @Override
+        public void onMerge(MergeEvent event, MergeContext copiedAlready) {
+            onMerge(event);
+        }
+    }
+
+    @Override
+    public TransactionContext.Scope watchEntities(TransactionContext context, @Nullable Object resource) {
+        EntitySnapshots before = WATCHED.get();
+        EntitySnapshots snapshots = new EntitySnapshots();
+        SessionImplementor session = sessionOf(resource);
+        if (session != null && listening) {
+            for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
+                Object[] loaded = managed.getValue().getLoadedState();
+                if (loaded != null) {
+                    snapshots.recordLoaded(managed.getKey(), managed.getValue().getPersister(), loaded);
+                }
+            }
+        }
+        WATCHED.set(snapshots);
+        return () -> {
+            if (before == null) {
+                WATCHED.remove();
+            } else {
+                WATCHED.set(before);
+            }
+            snapshots.firstUnsavedChange().ifPresent(change -> context.setRollbackOnly(unsaved(change)));
+        };
+    }
+
+    private static AbortReason unsaved(String change) {
+        return new AbortReason(
+                AbortReason.Code.INITIATOR,
+                null,
+                change + " was modified outside a local transaction and never saved. @DistributedTransactional has no"
+                        + " persistence context: call save(), or add @Transactional to the method. If the change is"
+                        + " not meant to be saved, set assent.participant.check-unsaved-entities=false");
+    }
+}

@@ -1,0 +1,37 @@
+package io.assent.participant;
+
+import java.util.List;
+import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
+import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
+import org.springframework.context.EnvironmentAware;
+import org.springframework.core.env.Environment;
+
+/**
+ * Leaves out the auto-configuration of libraries that few tests use, because it slows every application context down.
+ * The property {@code test.libraries} lists the package prefixes that a test needs.
+ */
+public final class OptionalLibraries implements AutoConfigurationImportFilter, EnvironmentAware {
+
+    private static final List<String> PREFIXES = List.of(
+            "org.springframework.cloud",
+            "io.github.resilience4j",
+            "org.springframework.boot.webclient",
+            "org.springframework.boot.reactor");
+
+    private List<String> excluded = PREFIXES;
+
+    @Override
+    public void setEnvironment(Environment environment) {
+        String wanted = environment.getProperty("test.libraries", "");
+        excluded = PREFIXES.stream().filter(prefix -> !wanted.contains(prefix)).toList();
+    }
+
+    @Override
+    public boolean[] match(String[] names, AutoConfigurationMetadata metadata) {
+        boolean[] matches = new boolean[names.length];
+        for (int i = 0; i < names.length; i++) {
+            matches[i] = names[i] == null || excluded.stream().noneMatch(names[i]::startsWith);
+        }
+        return matches;
+    }
+}

@@ -1,0 +1,182 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+import java.io.IOException;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The connections of branches follow the application's pool, and survive the faults of real database servers. */
+@SystemTest
+@Timeout(120)
+class BranchConnectionsTest {
+
+    private static String text(JdbcService service, String query) {
+        return service.jdbc().queryForObject(query, String.class);
+    }
+
+    @Test
+    void aRotatedPasswordIsUsedForNewConnections() {
+        DatabaseServer server = DatabaseServer.mariaDb();
+        String url = server.newDatabase();
+        server.administer("CREATE USER rotating@'%' IDENTIFIED BY 'first'");
+        server.administer("GRANT ALL ON " + url.substring(url.lastIndexOf('/') + 1) + ".* TO rotating@'%'");
+        JdbcService.runner(url)
+                .withPropertyValues(
+                        "spring.datasource.username=rotating",
+                        "spring.datasource.password=first",
+                        "spring.datasource.hikari.connection-timeout=5000")
+                .run(application -> {
+                    JdbcService service = JdbcService.of(application);
+                    server.administer("ALTER USER rotating@'%' IDENTIFIED BY 'second'");
+                    application
+                            .getBean(HikariDataSource.class)
+                            .getHikariConfigMXBean()
+                            .setPassword("second");
+                    server.administer("KILL USER rotating");
+
+                    await().atMost(Duration.ofSeconds(30))
+                            .ignoreExceptions()
+                            .until(() -> service.inBranch(() -> service.insert("a")) == 1);
+                    await().ignoreExceptions().until(() -> service.items().equals(List.of("a")));
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc:mariadb:sequential:", "jdbc:mysql:"})
+    void noStatementRunsAfterTheDriverHasReconnected(String scheme) {
+        DatabaseServer server = DatabaseServer.mariaDb();
+        JdbcService.runner(server.newDatabase().replace("jdbc:mariadb:", scheme) + "?autoReconnect=true")
+                .run(application -> {
+                    JdbcService service = JdbcService.of(application);
+
+                    assertThatThrownBy(() -> service.inBranch(() -> {
+                                service.insert("before");
+                                server.administer("KILL CONNECTION " + text(service, "SELECT CONNECTION_ID()"));
+                                Scenario.catching(() -> service.insert("first try"));
+                                return service.insert("second try");
+                            }))
+                            .hasStackTraceContaining("lost its database connection");
+                    assertThat(service.items()).isEmpty();
+                });
+    }
+
+    @Test
+    void aCommitOnASilentConnectionIsRetriedOnAnother() throws IOException {
+        try (Relay relay = new Relay(DatabaseServer.postgres().newDatabase())) {
+            JdbcService.runner(relay.url())
+                    .withPropertyValues(
+                            "assent.participant.database-timeout=2s", "assent.participant.lookup.after=200ms")
+                    .run(application -> {
+                        JdbcService service = JdbcService.of(application);
+                        relay.fallSilentAt("COMMIT PREPARED");
+
+                        service.inBranch(() -> service.insert("a"));
+
+                        assertThat(relay.isArmed()).isFalse();
+                        await().atMost(Duration.ofSeconds(30))
+                                .until(() -> service.items().equals(List.of("a")));
+                    });
+        }
+    }
+
+    @Test
+    void aSilentConnectionDoesNotDelayTheTimeoutOfAnotherBranch() throws IOException {
+        try (Relay relay = new Relay(DatabaseServer.postgres().newDatabase())) {
+            JdbcService.runner(relay.url())
+                    .withPropertyValues("assent.participant.database-timeout=1h")
+                    .run(application -> {
+                        JdbcService service = JdbcService.of(application);
+                        DistributedTransactionTemplate brief = application
+                                .getBean(DistributedTransactionTemplate.class)
+                                .withTimeout(Duration.ofSeconds(2));
+                        service.inBranch(() -> service.insert("warm-up"));
+                        CountDownLatch end = new CountDownLatch(1);
+                        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+                            try {
+                                relay.fallSilentAt("ROLLBACK");
+                                threads.execute(() -> abandon(brief, service, "stuck", end));
+                                await().atMost(Duration.ofSeconds(30)).until(() -> !relay.isArmed());
+                                threads.execute(() -> abandon(brief, service, "other", end));
+
+                                await().atMost(Duration.ofSeconds(30))
+                                        .until(() -> text(
+                                                        service, "SELECT COUNT(*) FROM assent_branch WHERE fact = 'A'")
+                                                .equals("1"));
+                            } finally {
+                                relay.dropConnections();
+                                end.countDown();
+                            }
+                        }
+                    });
+        }
+    }
+
+    /** Works in a branch and then lets its time run out. */
+    private static void abandon(
+            DistributedTransactionTemplate template, JdbcService service, String id, CountDownLatch end) {
+        Scenario.catching(() -> template.execute(context -> Scenario.catching(() -> {
+            service.branch(() -> service.insert(id));
+            return end.await(100, TimeUnit.SECONDS);
+        })));
+    }
+
+    @Test
+    void thePoolsSessionSettingsApplyInABranchAndSurviveASchemaChange() {
+        JdbcService.runner(DatabaseServer.postgres().newDatabase())
+                .withPropertyValues(
+                        "spring.datasource.hikari.connection-init-sql=SET lock_timeout = 4321; SET search_path = public, pg_catalog")
+                .run(application -> {
+                    JdbcService service = JdbcService.of(application);
+
+                    String settings = service.distributed(() -> {
+                        service.branch(() -> service.jdbc().execute((Connection connection) -> {
+                            connection.setSchema("other");
+                            return 0;
+                        }));
+                        return service.branch(() -> text(
+                                service,
+                                "SELECT current_setting('lock_timeout') || ' ' || current_setting('search_path')"));
+                    });
+
+                    assertThat(settings).isEqualTo("4321ms public, pg_catalog");
+                });
+    }
+
+    @Test
+    void aBranchThatSwitchesItsRoleCommitsAndItsDeferredTriggersRunInThatRole() {
+        DatabaseServer server = DatabaseServer.postgres();
+        server.administer("CREATE ROLE tenant; GRANT tenant TO " + DatabaseServer.USER);
+        JdbcService.runner(server.newDatabase()).run(application -> {
+            JdbcService service = JdbcService.of(application);
+            service.jdbc().execute("""
+                    GRANT ALL ON item TO tenant;
+                    CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
+                        AS $$ BEGIN INSERT INTO item VALUES (current_user); RETURN NULL; END $$;
+                    CREATE CONSTRAINT TRIGGER noted AFTER INSERT ON item DEFERRABLE INITIALLY DEFERRED
+                        FOR EACH ROW WHEN (NEW.id = 'a') EXECUTE FUNCTION note()""");
+
+            service.inBranch(() -> {
+                service.jdbc().execute("SET LOCAL ROLE tenant");
+                return service.insert("a");
+            });
+
+            assertThat(service.items()).containsExactly("a", "tenant");
+        });
+    }
+}

@@ -1,0 +1,26 @@
+package io.assent.participant.parity;
+
+/** A deliberate difference from {@code @Transactional}. The manual lists each one under this text. */
+enum Difference {
+    WRITE_OUTSIDE_TRANSACTION("A statement changes data outside a local transaction"),
+    UNSAVED_ENTITY("An entity is modified and never saved"),
+    NO_PERSISTENCE_CONTEXT("An entity is used after its local transaction has ended"),
+    NO_LOCAL_TRANSACTION("Code requires an active local transaction"),
+    TEMPLATE_REQUIRES_NEW("A `TransactionTemplate` uses `REQUIRES_NEW`"),
+    OWN_CONNECTION("Code takes its own connection from the `DataSource`"),
+    CONNECTION_ROLLBACK("Code calls `rollback()` on the connection"),
+    COMMIT_STATEMENT("A statement would commit"),
+    SWALLOWED_ERROR("PostgreSQL reports an error, and the application catches it"),
+    LATE_CONSTRAINT("A deferred constraint fails"),
+    FAILURE_ABORTS("A transactional method fails, and its caller continues"),
+    STRICTER_ISOLATION("A later call needs a stricter isolation level"),
+    TEMPORARY_TABLE("The transaction uses a temporary table"),
+    LATE_RESULT("The method returns a future"),
+    READ_ONLY_WRITE("A read-only method changes data");
+
+    final String text;
+
+    Difference(String text) {
+        this.text = text;
+    }
+}

@@ -1,0 +1,29 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** The manual lists exactly the differences that the scenarios assert. */
+class DifferencesTest {
+
+    @Test
+    void everyDifferenceIsAssertedByAScenario() {
+        assertThat(ParityContract.all()).hasSizeGreaterThanOrEqualTo(60);
+        assertThat(ParityContract.all().stream()
+                        .flatMap(scenario -> scenario.differences().values().stream())
+                        .map(Scenario.Expected::difference))
+                .contains(Difference.values());
+    }
+
+    @Test
+    void everyDifferenceHasARowInTheManual() throws IOException {
+        String page = Files.readString(Path.of("..", "docs", "spring.md"));
+
+        assertThat(Difference.values())
+                .allSatisfy(difference -> assertThat(page).contains("| " + difference.text + " |"));
+    }
+}

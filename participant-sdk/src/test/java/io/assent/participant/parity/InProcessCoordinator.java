@@ -1,0 +1,174 @@
+package io.assent.participant.parity;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.IncarnationKey;
+import io.assent.protocol.Member;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.BranchView;
+import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.LookupAnswer;
+import io.assent.protocol.api.LookupRequest;
+import io.assent.protocol.api.TransactionView;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.MessageBatch;
+import io.assent.protocol.message.MessageForm;
+import io.assent.protocol.message.ReplyForm;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+
+/** A minimal two-phase coordinator for one participant. It delivers its messages before a request returns. */
+class InProcessCoordinator implements CoordinatorClient {
+
+    private static final long TERM = 3;
+    private static final AtomicInteger SEQUENCE = new AtomicInteger();
+    private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
+
+    private final ObjectProvider<ParticipantMessages> participant;
+    private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
+
+    InProcessCoordinator(ObjectProvider<ParticipantMessages> participant) {
+        this.participant = participant;
+    }
+
+    private static TransactionId issue() {
+        return TransactionId.issue(
+                new TransactionId.Birth(0, 900, TERM, SEQUENCE.incrementAndGet()), Protocol.TWO_PHASE, 5, KEY);
+    }
+
+    @Override
+    public List<URI> coordinators() {
+        return List.of(URI.create("http://127.0.0.1:1"));
+    }
+
+    @Override
+    public TransactionId begin(BeginRequest request, Deadline until) {
+        return issue();
+    }
+
+    @Override
+    public BranchView enlist(TransactionId transaction, Member branch, Deadline until) {
+        return new BranchView(branch.participant(), branch.endpoint(), null, "WORKING", null, 0, null);
+    }
+
+    @Override
+    public TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until) {
+        if (outcomes.get(transaction.toString()) == Outcome.ABORTED) {
+            throw new TransactionAbortedException(transaction, new AbortReason(AbortReason.Code.INITIATOR, null, null));
+        }
+        for (Member member : branches) {
+            if (member.vote() == null && member.onePhase()) {
+                ReplyForm reply = send(new Message.CommitOnePhase(
+                        transaction, member.participant(), TERM, member.token(), member.calls()));
+                requireOrAbort("COMMITTED".equals(reply.outcome()), transaction, member, reply.reason());
+            } else if (member.vote() == null) {
+                ReplyForm reply = send(new Message.Prepare(
+                        transaction, member.participant(), TERM, branches, 60_000, member.token(), member.calls()));
+                requireOrAbort(!"NO".equals(reply.vote()), transaction, member, reply.reason());
+                if ("YES".equals(reply.vote())) {
+                    decideCommit(transaction, member);
+                }
+            } else {
+                requireOrAbort(member.vote() != Vote.NO, transaction, member, null);
+                if (member.vote() == Vote.YES) {
+                    decideCommit(transaction, member);
+                }
+            }
+        }
+        outcomes.put(transaction.toString(), Outcome.COMMITTED);
+        return get(transaction, until);
+    }
+
+    private void requireOrAbort(boolean good, TransactionId transaction, Member member, @Nullable String reason) {
+        if (!good) {
+            abort(transaction, reason, List.of(member), Deadline.in(Duration.ZERO));
+            throw new TransactionAbortedException(
+                    transaction, new AbortReason(AbortReason.Code.VOTE_NO, member.participant(), reason));
+        }
+    }
+
+    /** A COMMIT without a reply is not repeated. The participant then has to look the outcome up. */
+    private void decideCommit(TransactionId transaction, Member member) {
+        outcomes.put(transaction.toString(), Outcome.COMMITTED);
+        deliver(new Message.Commit(transaction, member.participant(), TERM, List.of(member)));
+    }
+
+    @Override
+    public Outcome abort(TransactionId transaction, @Nullable String message, Deadline until) {
+        return abort(transaction, message, List.of(), until);
+    }
+
+    @Override
+    public Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
+        outcomes.putIfAbsent(transaction.toString(), Outcome.ABORTED);
+        branches.forEach(member -> deliver(new Message.Abort(transaction, member.participant(), TERM)));
+        return outcomes.get(transaction.toString());
+    }
+
+    private ReplyForm send(Message message) {
+        return deliver(message).getFirst();
+    }
+
+    private List<ReplyForm> deliver(Message message) {
+        return participant
+                .getObject()
+                .answer(new MessageBatch(List.of(MessageForm.of(message, 0)), List.of()))
+                .replies();
+    }
+
+    @Override
+    public TransactionView get(TransactionId transaction, Deadline until) {
+        String outcome = Objects.toString(outcomes.get(transaction.toString()), null);
+        return new TransactionView(
+                transaction.toString(),
+                "TWO_PHASE",
+                outcome == null ? "ACTIVE" : outcome,
+                outcome,
+                null,
+                List.of(),
+                null,
+                null,
+                null,
+                null,
+                List.of(),
+                0,
+                TERM,
+                null,
+                null,
+                null);
+    }
+
+    @Override
+    public LookupAnswer lookup(List<LookupRequest.Item> branches, Deadline until) {
+        return new LookupAnswer(
+                branches.stream()
+                        .map(item -> new LookupAnswer.Item(
+                                item.transaction(),
+                                item.branch(),
+                                Objects.toString(outcomes.get(item.transaction()), "PENDING")))
+                        .toList(),
+                List.of());
+    }
+
+    @Override
+    public ClusterView cluster(Deadline until) {
+        return new ClusterView(
+                List.of(),
+                List.of(new ClusterView.Group(0, issue().incarnationText(), null, TERM, List.of())),
+                "accept");
+    }
+}

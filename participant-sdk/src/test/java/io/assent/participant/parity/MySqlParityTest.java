@@ -1,0 +1,18 @@
+package io.assent.participant.parity;
+
+import io.assent.participant.server.DatabaseServer;
+import io.assent.participant.server.MySqlTest;
+
+@MySqlTest
+class MySqlParityTest extends ParityContract {
+
+    @Override
+    String engine() {
+        return "mysql";
+    }
+
+    @Override
+    String newDatabase() {
+        return DatabaseServer.mySql().newDatabase();
+    }
+}

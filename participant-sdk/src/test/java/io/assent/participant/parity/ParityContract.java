@@ -1,0 +1,214 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.participant.Applications;
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.parity.Scenario.Mode;
+import io.assent.participant.server.DatabaseServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.web.client.RestClient;
+
+/** Runs every scenario under {@code @Transactional}, in a branch and in an initiator, and compares the results. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ParityContract {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private ConfigurableApplicationContext application;
+    private Shop shop;
+    private RestClient http;
+
+    /** Thrown at the very end of a transaction that must leave no trace. */
+    private static final class LateFailure extends RuntimeException {}
+
+    /**
+     * What the requests of one run returned or threw.
+     *
+     * @param outcomes the results and exception types
+     * @param messages the exceptions with their causes, including that of the distributed transaction
+     */
+    private record Run(List<String> outcomes, List<String> messages) {}
+
+    abstract String engine();
+
+    abstract String newDatabase();
+
+    static List<Scenario> all() {
+        return Stream.of(SpringScenarios.all(), JpaScenarios.all(), JdbcScenarios.all())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    @BeforeAll
+    void start() {
+        application = new SpringApplicationBuilder(ShopApplication.class)
+                .web(WebApplicationType.SERVLET)
+                .registerShutdownHook(false)
+                .properties(
+                        "server.port=0",
+                        "server.address=127.0.0.1",
+                        "spring.main.banner-mode=off",
+                        "logging.level.root=error",
+                        "spring.datasource.url=" + newDatabase(),
+                        "spring.datasource.username=" + DatabaseServer.USER,
+                        "spring.datasource.password=" + DatabaseServer.PASSWORD,
+                        "spring.jpa.hibernate.ddl-auto=update",
+                        "spring.jpa.open-in-view=true",
+                        "spring.flyway.enabled=false",
+                        "spring.autoconfigure.exclude=" + Applications.NO_SECURITY,
+                        "spring.http.clients.imperative.factory=jdk",
+                        "test.libraries=io.github.resilience4j",
+                        "resilience4j.retry.instances.parity.wait-duration=1ms",
+                        "assent.coordinators=http://127.0.0.1:1",
+                        "assent.participant.id=shop",
+                        "assent.participant.drain=100ms")
+                .run();
+        shop = application.getBean(Shop.class);
+        http = shop.bean(RestClient.Builder.class)
+                .baseUrl("http://127.0.0.1:" + application.getEnvironment().getProperty("local.server.port"))
+                .build();
+        if (engine().equals("postgres")) {
+            shop.jdbc().execute("CREATE TABLE late (code INT UNIQUE DEFERRABLE INITIALLY DEFERRED)");
+        }
+    }
+
+    @AfterAll
+    void stop() {
+        if (application != null) {
+            application.close();
+        }
+    }
+
+    @TestFactory
+    Stream<DynamicTest> behavesAsUnderTransactional() {
+        return all().stream()
+                .filter(scenario ->
+                        scenario.engines().isEmpty() || scenario.engines().contains(engine()))
+                .flatMap(scenario -> Stream.of(Mode.BRANCH, Mode.INITIATOR)
+                        .map(mode -> DynamicTest.dynamicTest(
+                                scenario.name() + " [" + mode + "]", () -> compare(scenario, mode))));
+    }
+
+    private void compare(Scenario scenario, Mode mode) {
+        Run reference = run(scenario.requests(), Mode.LOCAL, false);
+        List<String> state = state();
+        Run run = run(scenario.requests(), mode, false);
+        Scenario.Expected expected = scenario.differences().get(mode);
+        if (expected != null) {
+            assertThat(run.outcomes() + " " + run.messages()).contains(expected.outcome());
+            assertThat(state().getFirst()).isEqualTo(expected.rows());
+            assertThat(List.of(run, state())).as("the difference still exists").isNotEqualTo(List.of(reference, state));
+            return;
+        }
+        assertThat(run.outcomes()).as("%s", run.messages()).isEqualTo(reference.outcomes());
+        awaitState(state, run);
+        Scenario.Body body = scenario.body();
+        if (body != null && reference.messages().isEmpty()) {
+            compareAfterLateFailure(scenario, body, mode);
+        }
+    }
+
+    /** In a branch, the method returns and the initiator aborts afterwards. */
+    private void compareAfterLateFailure(Scenario scenario, Scenario.Body body, Mode mode) {
+        List<Scenario.Request> failing = List.of((service, transaction) -> transaction.run(() -> {
+            body.run(service);
+            throw new LateFailure();
+        }));
+        run(failing, Mode.LOCAL, false);
+        List<String> state = state();
+        awaitState(state, mode == Mode.BRANCH ? run(scenario.requests(), mode, true) : run(failing, mode, false));
+    }
+
+    /** A branch runs its callbacks on another thread. */
+    private void awaitState(List<String> expected, Run run) {
+        await().pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(state()).as("%s", run).isEqualTo(expected));
+    }
+
+    private Run run(List<Scenario.Request> requests, Mode mode, boolean abort) {
+        reset();
+        Run run = new Run(new CopyOnWriteArrayList<>(), new CopyOnWriteArrayList<>());
+        Boundary boundary = switch (mode) {
+            case LOCAL -> shop.bean(Boundary.Local.class);
+            case BRANCH -> shop.bean(Boundary.InBranch.class);
+            case INITIATOR -> shop.bean(Boundary.Initiating.class);
+        };
+        if (mode != Mode.BRANCH) {
+            requests.forEach(request -> send(request, boundary, run));
+            return run;
+        }
+        try {
+            shop.bean(DistributedTransactionTemplate.class).executeWithoutResult(context -> {
+                requests.forEach(request -> send(request, boundary, run));
+                if (abort) {
+                    context.setRollbackOnly("the test aborts");
+                }
+            });
+        } catch (TransactionAbortedException e) {
+            run.messages().add(e.toString());
+        }
+        return run;
+    }
+
+    private void send(Scenario.Request request, Boundary boundary, Run run) {
+        shop.bean(ShopApplication.Requests.class).next.set(() -> {
+            try {
+                run.outcomes().add(String.valueOf(request.run(shop, boundary)));
+            } catch (Exception | Error e) {
+                // The SDK's exception for an unexpected abort is a subclass of Spring's.
+                run.outcomes()
+                        .add((e instanceof UnexpectedRollbackException
+                                        ? UnexpectedRollbackException.class
+                                        : e.getClass())
+                                .getSimpleName());
+                run.messages().add(e + " " + NestedExceptionUtils.getMostSpecificCause(e));
+            }
+        });
+        http.post().uri("/run").retrieve().toBodilessEntity();
+    }
+
+    private void reset() {
+        shop.jdbc()
+                .batchUpdate(
+                        "DELETE FROM part",
+                        "DELETE FROM item_tags",
+                        "DELETE FROM item",
+                        "DELETE FROM ticket",
+                        "INSERT INTO item (id, quantity, version) VALUES ('a', 10, 0)");
+        shop.log().clear();
+    }
+
+    /** Returns the items, the other tables, and the log of the callbacks. */
+    private List<String> state() {
+        JdbcTemplate jdbc = shop.jdbc();
+        return List.of(
+                String.join(
+                        " ",
+                        jdbc.query(
+                                "SELECT id, quantity FROM item ORDER BY id",
+                                (row, number) -> row.getString(1) + "=" + row.getInt(2))),
+                "tags " + jdbc.queryForList("SELECT tags FROM item_tags ORDER BY tags", String.class),
+                "parts " + jdbc.queryForObject("SELECT COUNT(*) FROM part", Long.class),
+                "tickets " + jdbc.queryForObject("SELECT COUNT(*) FROM ticket", Long.class),
+                "log " + shop.log());
+    }
+}

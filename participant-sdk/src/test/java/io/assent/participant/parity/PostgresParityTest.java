@@ -1,0 +1,18 @@
+package io.assent.participant.parity;
+
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+
+@SystemTest
+class PostgresParityTest extends ParityContract {
+
+    @Override
+    String engine() {
+        return "postgres";
+    }
+
+    @Override
+    String newDatabase() {
+        return DatabaseServer.postgres().newDatabase();
+    }
+}

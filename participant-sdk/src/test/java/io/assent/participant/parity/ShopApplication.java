@@ -1,0 +1,134 @@
+package io.assent.participant.parity;
+
+import jakarta.persistence.CascadeType;
+import jakarta.persistence.ElementCollection;
+import jakarta.persistence.Entity;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.GenerationType;
+import jakarta.persistence.Id;
+import jakarta.persistence.LockModeType;
+import jakarta.persistence.ManyToOne;
+import jakarta.persistence.OneToMany;
+import jakarta.persistence.TableGenerator;
+import jakarta.persistence.Version;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Import;
+import org.springframework.data.jpa.repository.JpaRepository;
+import org.springframework.data.jpa.repository.Lock;
+import org.springframework.data.jpa.repository.Modifying;
+import org.springframework.data.jpa.repository.Query;
+import org.springframework.data.jpa.repository.config.EnableJpaRepositories;
+import org.springframework.resilience.annotation.EnableResilientMethods;
+import org.springframework.retry.annotation.EnableRetry;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/** The application in which the scenarios run. */
+@SpringBootConfiguration(proxyBeanMethods = false)
+@EnableAutoConfiguration
+@EnableTransactionManagement
+@EnableRetry
+@EnableResilientMethods
+@EnableJpaRepositories(considerNestedRepositories = true)
+@Import({
+    InProcessCoordinator.class,
+    Shop.class,
+    Boundary.Local.class,
+    Boundary.InBranch.class,
+    Boundary.Initiating.class
+})
+class ShopApplication {
+
+    /** Runs the code that the test has stored, on a request thread. */
+    @RestController
+    static class Requests {
+
+        final AtomicReference<Runnable> next = new AtomicReference<>();
+
+        @PostMapping("/run")
+        void run() {
+            next.get().run();
+        }
+    }
+
+    @Entity(name = "Item")
+    static class Item {
+        @Id
+        String id = "";
+
+        int quantity;
+
+        @Version
+        @Nullable
+        Integer version;
+
+        @ElementCollection
+        Set<String> tags = new HashSet<>();
+
+        @OneToMany(mappedBy = "item", cascade = CascadeType.ALL, orphanRemoval = true)
+        List<Part> parts = new ArrayList<>();
+
+        static Item of(String id, int quantity) {
+            Item item = new Item();
+            item.id = id;
+            item.quantity = quantity;
+            return item;
+        }
+
+        Part addPart() {
+            Part part = new Part();
+            part.item = this;
+            parts.add(part);
+            return part;
+        }
+    }
+
+    @Entity(name = "Part")
+    static class Part {
+        @Id
+        @GeneratedValue(strategy = GenerationType.IDENTITY)
+        @Nullable
+        Long id;
+
+        @ManyToOne
+        @Nullable
+        Item item;
+    }
+
+    @Entity(name = "Ticket")
+    static class Ticket {
+        @Id
+        @GeneratedValue(strategy = GenerationType.TABLE, generator = "tickets")
+        @TableGenerator(name = "tickets", table = "ticket_ids", allocationSize = 1)
+        @Nullable
+        Long id;
+    }
+
+    interface Items extends JpaRepository<Item, String> {
+
+        List<Item> findByQuantityGreaterThan(int quantity);
+
+        @Lock(LockModeType.PESSIMISTIC_WRITE)
+        Item findLockedById(String id);
+
+        @Modifying
+        @Transactional
+        @Query("update Item set quantity = quantity + 1")
+        int incrementAll();
+
+        @Query("select i from Item i left join fetch i.tags left join fetch i.parts where i.id = ?1")
+        Item findComplete(String id);
+
+        Stream<Item> streamAllBy();
+    }
+}
