@@ -1,10 +1,13 @@
 package io.assent.bank.transfer;
 
+import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.TransactionInProgressException;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
@@ -16,6 +19,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.client.RestClientResponseException;
+import org.springframework.web.context.request.WebRequest;
 
 /**
  * Answers transfers that were not made with a problem that says whether to try again. It names the outcome where that is
@@ -73,19 +77,40 @@ class TransferAdvice {
     }
 
     @ExceptionHandler
+    ProblemDetail inProgress(TransactionInProgressException duplicate) {
+        return problem(HttpStatus.CONFLICT, "transfer-in-progress", duplicate.getMessage(), duplicate.transaction());
+    }
+
+    @ExceptionHandler
+    ProblemDetail refused(CoordinatorRefusedException refused) {
+        if (refused.type().orElse(null) != ProblemType.IDEMPOTENCY_CONFLICT) {
+            throw refused;
+        }
+        return problem(
+                HttpStatus.UNPROCESSABLE_CONTENT,
+                "idempotency-conflict",
+                "This Idempotency-Key belongs to another transfer. Use a new key for each transfer",
+                null);
+    }
+
+    @ExceptionHandler
     ProblemDetail unknown(OutcomeUnknownException unknown) {
         return problem(HttpStatus.GATEWAY_TIMEOUT, "outcome-unknown", unknown.getMessage(), unknown.transaction());
     }
 
     @ExceptionHandler
-    ResponseEntity<ProblemDetail> unavailable(CoordinatorUnavailableException unavailable) {
+    ResponseEntity<ProblemDetail> unavailable(CoordinatorUnavailableException unavailable, WebRequest request) {
+        // Nothing was begun now, but an earlier request with the same key may have committed.
+        boolean keyed = request.getHeader("Idempotency-Key") != null;
         ProblemDetail problem = problem(
                 HttpStatus.SERVICE_UNAVAILABLE,
                 "coordinator-unavailable",
-                unavailable.getMessage() + "; nothing was moved, try again",
+                unavailable.getMessage()
+                        + (keyed ? "; try again with the same Idempotency-Key" : "; nothing was moved, try again"),
                 null);
-        // Nothing was begun.
-        problem.setProperty(OUTCOME, Outcome.ABORTED);
+        if (!keyed) {
+            problem.setProperty(OUTCOME, Outcome.ABORTED);
+        }
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)
                 .header(HttpHeaders.RETRY_AFTER, "1")
                 .body(problem);

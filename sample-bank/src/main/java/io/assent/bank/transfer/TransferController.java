@@ -3,11 +3,13 @@ package io.assent.bank.transfer;
 import jakarta.validation.Valid;
 import java.net.URI;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.ErrorResponseException;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 
 /** The transfers over REST. */
@@ -23,10 +25,15 @@ class TransferController {
     }
 
     @PostMapping("/transfers")
-    Receipt transfer(@Valid @RequestBody Transfer transfer) {
+    Receipt transfer(
+            @Valid @RequestBody Transfer transfer,
+            @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String key) {
+        if (key != null && key.isBlank()) {
+            throw refused("Idempotency-Key is empty. Send a value that identifies the transfer, or omit the header");
+        }
         check("from.bank", transfer.from().bank());
         check("to.bank", transfer.to().bank());
-        return transfers.make(transfer);
+        return transfers.make(transfer, key);
     }
 
     private void check(String field, URI bank) {

@@ -1,5 +1,6 @@
 package io.assent.bank.transfer;
 
+import io.assent.participant.TransactionAlreadyCommittedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.protocol.Outcome;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.stereotype.Service;
 import org.springframework.web.client.RestClient;
@@ -41,13 +43,32 @@ class Transfers {
     /**
      * Makes the transfer.
      *
+     * @param key an idempotency key, or null. A retry with the same key returns the receipt of the first commit
      * @throws TransferFailedException when a bank refused its part, or could not be reached; nothing was moved
      * @throws org.springframework.transaction.TransactionException when the transaction did not commit, or nobody knows
      */
-    Receipt make(Transfer transfer) {
+    Receipt make(Transfer transfer, @Nullable String key) {
         Protocol protocol = Objects.requireNonNullElse(transfer.protocol(), Protocol.TWO_PHASE);
-        TransactionId transaction = template.withProtocol(protocol).execute(context -> run(inOrder(transfer), context));
+        TransactionId transaction;
+        try {
+            transaction = template.withProtocol(protocol)
+                    .withIdempotencyKey(key, key == null ? null : fingerprint(transfer))
+                    .execute(context -> run(inOrder(transfer), context));
+        } catch (TransactionAlreadyCommittedException earlier) {
+            transaction = earlier.transaction();
+        }
         return new Receipt(transaction.toString(), Outcome.COMMITTED);
+    }
+
+    /** Describes the transfer, so that a key cannot be reused for another one. */
+    private static String fingerprint(Transfer transfer) {
+        return String.join(
+                " ",
+                transfer.from().bank().toString(),
+                transfer.from().account(),
+                transfer.to().bank().toString(),
+                transfer.to().account(),
+                transfer.amount().stripTrailingZeros().toPlainString());
     }
 
     /** Always the same order of accounts, so that two transfers in opposite directions do not wait for each other. */

@@ -42,6 +42,11 @@ final class CrashingCoordinators implements CoordinatorClient {
     }
 
     @Override
+    public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
+        return points.around("asking-begin", () -> client.begin(request, key, until));
+    }
+
+    @Override
     public BranchView enlist(TransactionId transaction, Member branch, Deadline until) {
         return client.enlist(transaction, branch, until);
     }

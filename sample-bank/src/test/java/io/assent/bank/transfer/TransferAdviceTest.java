@@ -15,8 +15,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.ResourceAccessException;
+import org.springframework.web.context.request.ServletWebRequest;
 
 /** An answer names an outcome only where it proves one. */
 class TransferAdviceTest {
@@ -60,9 +62,24 @@ class TransferAdviceTest {
 
     @Test
     void whatWasNotEvenBegunIsAborted() {
-        ProblemDetail problem = advice.unavailable(new CoordinatorUnavailableException("nobody is there", null))
+        ProblemDetail problem = advice.unavailable(
+                        new CoordinatorUnavailableException("nobody is there", null),
+                        new ServletWebRequest(new MockHttpServletRequest()))
                 .getBody();
 
         assertThat(problem).isNotNull().satisfies(TransferAdviceTest::assertAborted);
+    }
+
+    @Test
+    void withAnIdempotencyKeyAMissingCoordinatorProvesNoOutcome() {
+        MockHttpServletRequest request = new MockHttpServletRequest();
+        request.addHeader("Idempotency-Key", "order-4711");
+
+        ProblemDetail problem = advice.unavailable(
+                        new CoordinatorUnavailableException("nobody is there", null), new ServletWebRequest(request))
+                .getBody();
+
+        assertThat(problem.getProperties()).isNullOrEmpty();
+        assertThat(problem.getDetail()).contains("same Idempotency-Key").doesNotContain("nothing was moved");
     }
 }

@@ -1,11 +1,19 @@
 package io.assent.system.failure;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
 import io.assent.system.ExtractedJar;
+import io.assent.system.PlainHttp;
 import io.assent.system.TestJars;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -42,5 +50,29 @@ class FailoverIT {
         });
 
         workload.verifyFinalState();
+        workload.restart(cluster.bankA());
+        verifyThatAResentTransferMovesMoneyOnce();
+    }
+
+    /** Shares this test's cluster, because starting another one would take longer than the check. */
+    private void verifyThatAResentTransferMovesMoneyOnce() throws IOException {
+        ClusterClient client = new ClusterClient(Duration.ofSeconds(60));
+        client.openAccount(cluster.bankA(), "payer", new BigDecimal("100"));
+        assertThat(sendOrder("10").statusCode()).as("the payee is unknown").isEqualTo(404);
+        client.openAccount(cluster.bankA(), "payee", BigDecimal.ZERO);
+
+        HttpResponse<String> first = sendOrder("10");
+
+        assertThat(first.statusCode()).as(first.body()).isEqualTo(200);
+        assertThat(sendOrder("10.00").body()).isEqualTo(first.body());
+        assertThat(sendOrder("11").statusCode()).isEqualTo(422);
+        assertThat(PlainHttp.get(cluster.bankA().url() + "/accounts/payer").body())
+                .contains("\"balance\":90");
+    }
+
+    private HttpResponse<String> sendOrder(String amount) throws IOException {
+        String order = """
+                {"from":{"bank":"%s","account":"payer"},"to":{"bank":"%s","account":"payee"},"amount":%s}""".formatted(cluster.bankA().url(), cluster.bankA().url(), amount);
+        return PlainHttp.post(cluster.bankA().url() + "/transfers", order, "Idempotency-Key", "order-4711");
     }
 }
