@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
@@ -108,17 +109,18 @@ public final class HouseRules {
         return noClasses()
                 .that(are(MAIN_CODE))
                 .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.assent.coordinator..",
-                        "io.assent.participant.autoconfigure..",
-                        "io.assent.participant.internal..",
-                        "io.assent.protocol.state..",
-                        "io.assent.protocol.message..",
-                        "io.assent.protocol.participant..",
-                        "io.assent.protocol.twophase..",
-                        "io.assent.protocol.threephase..",
-                        "io.assent.protocol.paxoscommit..")
+                .dependOnClassesThat(resideInAnyPackage(
+                                "io.assent.coordinator..",
+                                "io.assent.participant.autoconfigure..",
+                                "io.assent.participant.internal..",
+                                "io.assent.protocol.state..",
+                                "io.assent.protocol.message..",
+                                "io.assent.protocol.participant..",
+                                "io.assent.protocol.twophase..",
+                                "io.assent.protocol.threephase..",
+                                "io.assent.protocol.paxoscommit..")
+                        // A program without Spring Boot's auto-configuration has to create these two itself.
+                        .and(not(simpleName("RestCoordinatorClient").or(simpleName("PropagationInterceptor")))))
                 .allowEmptyShould(true)
                 .because(because);
     }
