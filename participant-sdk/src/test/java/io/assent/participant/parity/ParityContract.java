@@ -65,7 +65,7 @@ abstract class ParityContract {
                         "server.port=0",
                         "server.address=127.0.0.1",
                         "spring.main.banner-mode=off",
-                        "logging.level.root=error",
+                        "logging.level.root=warn",
                         "spring.datasource.url=" + newDatabase(),
                         "spring.datasource.username=" + DatabaseServer.USER,
                         "spring.datasource.password=" + DatabaseServer.PASSWORD,
