@@ -95,17 +95,23 @@ class ThreeNodesIT {
                 .headers(BEARER)
                 .build();
         Queue<String> heard = new ConcurrentLinkedQueue<>();
-        try (HttpClient client = HttpClient.newHttpClient()) {
+        HttpClient client = HttpClient.newHttpClient();
+        try {
             var unused = client.sendAsync(request, HttpResponse.BodyHandlers.fromLineSubscriber(new Hearing(heard)));
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(300)).until(() -> {
-                String id = another.post("/v1/transactions", "{'name':'watched'}", BEARER)
-                        .expect(201)
-                        .text("/id");
-                another.post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
-                        .expect(200);
-                return heard.stream()
-                        .anyMatch(line -> line.contains("\"node\":\"" + leader + "\",\"type\":\"DECIDED\""));
-            });
+            await().atMost(PATIENCE)
+                    .pollInterval(Duration.ofMillis(300))
+                    .ignoreExceptions()
+                    .until(() -> {
+                        String id = another.post("/v1/transactions", "{'name':'watched'}", BEARER)
+                                .expect(201)
+                                .text("/id");
+                        another.post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
+                                .expect(200);
+                        return heard.stream()
+                                .anyMatch(line -> line.contains("\"node\":\"" + leader + "\",\"type\":\"DECIDED\""));
+                    });
+        } finally {
+            // close() would wait for the end of the event stream.
             client.shutdownNow();
         }
     }
