@@ -90,7 +90,8 @@ class ThreeNodesIT {
     @Test
     void whatHappensAnywhereIsToldEverywhere() throws Exception {
         String leader = node(1).get("/v1/cluster", BEARER).text("/groups/0/leader");
-        Api another = node(leader.equals("n1") ? 2 : 1);
+        int listening = leader.equals("n1") ? 2 : 1;
+        Api another = node(listening);
         HttpRequest request = HttpRequest.newBuilder(URI.create(another.url() + "/v1/events?name=watched"))
                 .headers(BEARER)
                 .build();
@@ -102,13 +103,19 @@ class ThreeNodesIT {
                     .pollInterval(Duration.ofMillis(300))
                     .ignoreExceptions()
                     .until(() -> {
-                        String id = another.post("/v1/transactions", "{'name':'watched'}", BEARER)
-                                .expect(201)
-                                .text("/id");
-                        another.post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
-                                .expect(200);
+                        // Leaders may change meanwhile, so any other node may be the one that decides.
+                        for (int number = 1; number <= 3; number++) {
+                            String id = node(number)
+                                    .post("/v1/transactions", "{'name':'watched'}", BEARER)
+                                    .expect(201)
+                                    .text("/id");
+                            node(number)
+                                    .post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
+                                    .expect(200);
+                        }
                         return heard.stream()
-                                .anyMatch(line -> line.contains("\"node\":\"" + leader + "\",\"type\":\"DECIDED\""));
+                                .anyMatch(line ->
+                                        line.matches(".*\"node\":\"n[^" + listening + "]\",\"type\":\"DECIDED\".*"));
                     });
         } finally {
             // close() would wait for the end of the event stream.
