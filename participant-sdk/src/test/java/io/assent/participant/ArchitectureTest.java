@@ -19,7 +19,6 @@ class ArchitectureTest {
     private static final String API = "io.assent.protocol.api";
     private static final String ROLE = "io.assent.protocol.participant";
     private static final String ROOT = "io.assent.participant";
-    private static final String SPI = "io.assent.participant.spi";
     private static final String INITIATOR = "io.assent.participant.initiator";
     private static final String DIALECT = "io.assent.participant.facts";
     private static final String ADVICE = "io.assent.participant.internal.advice";
@@ -34,10 +33,6 @@ class ArchitectureTest {
             HouseRules.arrow(ROOT, "the API must not depend on its implementation", IDS, MESSAGE, API, ROLE);
 
     @ArchTest
-    static final ArchRule SPI_STANDS_ALONE =
-            HouseRules.arrow(SPI, "the SPI must not depend on its implementations", ROOT, IDS, ROLE);
-
-    @ArchTest
     static final ArchRule INITIATOR_KNOWS_NO_BRANCH =
             HouseRules.arrow(INITIATOR, "a service may begin transactions and hold no resource", ROOT, IDS, API);
 
@@ -46,7 +41,6 @@ class ArchitectureTest {
             BRANCH,
             "a resource kind is added without changing the branch life cycle",
             ROOT,
-            SPI,
             ADVICE,
             IDS,
             MESSAGE,
@@ -55,7 +49,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule JDBC_KNOWS_NO_HTTP = HouseRules.arrow(
-            JDBC, "a resource does not depend on the transport", ROOT, SPI, DIALECT, ADVICE, BRANCH, IDS, ROLE);
+            JDBC, "a resource does not depend on the transport", ROOT, DIALECT, ADVICE, BRANCH, IDS, ROLE);
 
     @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()

@@ -1,10 +1,10 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.BranchResource;
+import io.assent.participant.Ledger;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.branch.BranchRecovery;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.Ledger;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;

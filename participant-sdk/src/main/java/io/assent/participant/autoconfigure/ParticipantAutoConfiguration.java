@@ -1,7 +1,9 @@
 package io.assent.participant.autoconfigure;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Ledger;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.branch.BranchDrain;
@@ -23,8 +25,6 @@ import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.PeerClient;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.Ledger;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;

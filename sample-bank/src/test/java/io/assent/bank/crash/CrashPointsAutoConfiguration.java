@@ -1,10 +1,10 @@
 package io.assent.bank.crash;
 
+import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Ledger;
 import io.assent.participant.internal.branch.DirectVotes;
 import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.Ledger;
 import java.nio.file.Path;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

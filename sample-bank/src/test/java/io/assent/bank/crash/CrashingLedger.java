@@ -1,6 +1,6 @@
 package io.assent.bank.crash;
 
-import io.assent.participant.spi.Ledger;
+import io.assent.participant.Ledger;
 import io.assent.protocol.TransactionId;
 
 /** A ledger that passes a crash point before and after it learns something. */

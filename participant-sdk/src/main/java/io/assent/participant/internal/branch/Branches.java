@@ -1,9 +1,9 @@
 package io.assent.participant.internal.branch;
 
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.Ledger;
-import io.assent.participant.spi.ResourceBranch;
+import io.assent.participant.BranchResource;
+import io.assent.participant.Ledger;
+import io.assent.participant.ResourceBranch;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.branch;
 
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.Ledger;
+import io.assent.participant.BranchResource;
+import io.assent.participant.Ledger;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;

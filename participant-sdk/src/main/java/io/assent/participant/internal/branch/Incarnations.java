@@ -2,7 +2,7 @@ package io.assent.participant.internal.branch;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
-import io.assent.participant.spi.Ledger;
+import io.assent.participant.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;
 import java.time.Duration;

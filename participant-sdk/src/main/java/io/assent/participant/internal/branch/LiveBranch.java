@@ -2,8 +2,8 @@ package io.assent.participant.internal.branch;
 
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.Deadline;
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.advice.ThrowingCall;
-import io.assent.participant.spi.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.branch;
 
-import io.assent.participant.spi.ResourceBranch;
+import io.assent.participant.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.FactsRead;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.branch;
 
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.ResourceBranch;
+import io.assent.participant.BranchResource;
+import io.assent.participant.ResourceBranch;
 import io.assent.protocol.TransactionId;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Set;

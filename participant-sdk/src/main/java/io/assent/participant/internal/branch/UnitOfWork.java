@@ -1,7 +1,7 @@
 package io.assent.participant.internal.branch;
 
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.spi.ResourceBranch;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.branch.BranchAccess;
 import io.assent.participant.internal.branch.BranchRead;
 import io.assent.participant.internal.branch.OutsideWork;
-import io.assent.participant.spi.ResourceBranch;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.Ledger;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.spi.Ledger;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;

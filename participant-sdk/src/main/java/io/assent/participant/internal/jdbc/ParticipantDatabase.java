@@ -1,11 +1,11 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.BranchResource;
+import io.assent.participant.Ledger;
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.branch.BranchAccess;
-import io.assent.participant.spi.BranchResource;
-import io.assent.participant.spi.Ledger;
-import io.assent.participant.spi.ResourceBranch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

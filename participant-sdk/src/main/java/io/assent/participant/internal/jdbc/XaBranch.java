@@ -1,8 +1,8 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.internal.jdbc.XaDatabase.XaCall;
-import io.assent.participant.spi.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
 import io.assent.protocol.participant.BranchEvent.Obstacle;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.ResourceBranch.Opening;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.participant.spi.ResourceBranch;
-import io.assent.participant.spi.ResourceBranch.Opening;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;

@@ -3,8 +3,8 @@ package io.assent.participant.internal.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.participant.spi.ResourceBranch;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;

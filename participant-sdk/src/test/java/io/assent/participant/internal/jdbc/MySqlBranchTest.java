@@ -2,9 +2,9 @@ package io.assent.participant.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.participant.server.MySqlTest;
-import io.assent.participant.spi.ResourceBranch;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 

@@ -3,9 +3,9 @@ package io.assent.participant.internal.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.participant.spi.ResourceBranch;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.Facts;

@@ -1,4 +1,4 @@
-package io.assent.participant.spi;
+package io.assent.participant;
 
 import io.assent.protocol.TransactionId;
 

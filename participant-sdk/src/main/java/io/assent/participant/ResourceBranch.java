@@ -1,6 +1,5 @@
-package io.assent.participant.spi;
+package io.assent.participant;
 
-import io.assent.participant.Deadline;
 import io.assent.protocol.Member;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
