@@ -75,7 +75,7 @@ public final class DatabaseStage {
     }
 
     /** As root, database servers run as other users, who have to get through to their data. */
-    private static void letThrough(Path folder) throws IOException {
+    static void letThrough(Path folder) throws IOException {
         if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
         }

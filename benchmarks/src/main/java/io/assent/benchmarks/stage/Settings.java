@@ -16,6 +16,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param quick whether it only shows that everything works: short windows, whose figures mean little
  * @param jar the executable coordinator; by default as benchmarks/run unpacks it
  * @param bankJar the executable sample bank
+ * @param baseline another build of the sample bank, which the database benchmark measures in alternating windows
  * @param bankLibrary what only a bank that is measured has: transfers without a distributed transaction
  * @param engines on which transfers between real databases are measured
  * @param peers other coordinators, as benchmarks/run builds them
@@ -48,6 +49,7 @@ public record Settings(
         Path jar,
 
         @DefaultValue("sample-bank/target/assent-bank.jar") Path bankJar,
+        @Nullable Path baseline,
 
         @DefaultValue("benchmarks/target/assent-benchmarks-plain-transfers.jar")
         Path bankLibrary,

@@ -19,9 +19,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Two banks on one engine, and the three ways to transfer money between their databases. */
+/** Two banks on one engine, and the ways to transfer money between their databases. */
 final class TransferFixture implements AutoCloseable {
 
     /** How many transfers are under way at once. */
@@ -32,10 +33,12 @@ final class TransferFixture implements AutoCloseable {
     private final List<BankDatabase> databases;
     private final Banks banks;
     private final @Nullable JtaTransfers jta;
+    private final @Nullable TransferFixture baseline;
 
     /** How a transfer is made. */
     enum Way {
         ASSENT("Assent"),
+        BASELINE("Assent, baseline build"),
         PLAIN("two local transactions"),
         JTA("Narayana JTA in one process");
 
@@ -57,23 +60,42 @@ final class TransferFixture implements AutoCloseable {
      */
     TransferFixture(Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory)
             throws IOException {
+        this(engine, cluster, settings, pinning, directory, settings.bankJar());
+    }
+
+    private TransferFixture(
+            Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory, Path bankJar)
+            throws IOException {
         this.cluster = cluster;
         this.http = new HttpCalls(2 * CALLERS);
         this.databases = Banks.NAMES.stream()
                 .map(name -> BankDatabase.start(engine, name, pinning, directory))
                 .toList();
-        BankProgram program = new BankProgram(settings.bankJar(), settings.bankLibrary(), pinning);
+        BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), pinning);
         this.banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
         PeerProgram peers = new PeerProgram(settings.peers());
-        this.jta = peers.exists()
+        Path baselineJar = settings.baseline();
+        boolean isBaseline = bankJar.equals(baselineJar);
+        this.baseline = baselineJar == null || isBaseline
+                ? null
+                : new TransferFixture(engine, cluster, settings, pinning, baselineDirectory(directory), baselineJar);
+        this.jta = peers.exists() && !isBaseline
                 ? JtaTransfers.start(
                         peers, CALLERS, databases, pinning, Files.createDirectories(directory.resolve("jta")))
                 : null;
     }
 
-    /** The ways that can be gone here. */
+    private static Path baselineDirectory(Path parent) throws IOException {
+        Path directory = Files.createDirectories(parent.resolve("baseline"));
+        DatabaseStage.letThrough(directory);
+        return directory;
+    }
+
+    /** Returns the ways for which processes are running. */
     List<Way> ways() {
-        return jta == null ? List.of(Way.ASSENT, Way.PLAIN) : List.of(Way.values());
+        return Stream.of(Way.values())
+                .filter(way -> (way != Way.JTA || jta != null) && (way != Way.BASELINE || baseline != null))
+                .toList();
     }
 
     /** Goes one way after the other, most of the time Assent's: it has the most code to compile. */
@@ -83,6 +105,9 @@ final class TransferFixture implements AutoCloseable {
         warmUp(Transfers.PLAIN, other);
         if (jta != null) {
             jta.run(other);
+        }
+        if (baseline != null) {
+            baseline.warmUp(time);
         }
     }
 
@@ -98,6 +123,9 @@ final class TransferFixture implements AutoCloseable {
 
     /** Goes one way for so long, and a little before it counts. */
     TransferSlice slice(Way way, Duration ramp, Duration window) {
+        if (way == Way.BASELINE && baseline != null) {
+            return baseline.slice(Way.ASSENT, ramp, window);
+        }
         if (way == Way.JTA && jta != null) {
             jta.run(ramp);
             Map<String, Double> before = cpu(way);
@@ -137,6 +165,9 @@ final class TransferFixture implements AutoCloseable {
     /** Ends it; the databases last, because the others still need them. */
     @Override
     public void close() throws IOException {
+        if (baseline != null) {
+            baseline.close();
+        }
         if (jta != null) {
             jta.close();
         }
