@@ -3,41 +3,41 @@ package io.assent.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a transaction aborted.
+ * The reason why a transaction aborted.
  *
- * @param code the cause
- * @param branch the participant that caused it, or null when it was none
- * @param message the participant's or the initiator's own words, or null
+ * @param code the cause of the abort
+ * @param branch the id of the participant that caused the abort, or null if no participant did
+ * @param message the explanation supplied by the participant or the initiator, or null
  */
 public record AbortReason(
         Code code, @Nullable String branch, @Nullable String message) {
 
-    /** The causes of an abort; their names are on the wire. */
+    /** The causes of an abort. The constant names are part of the wire format. */
     public enum Code {
-        /** The initiator asked for it. */
+        /** The initiator requested the abort. */
         INITIATOR,
         /** A branch voted NO. */
         VOTE_NO,
-        /** Commit was not asked for before the deadline. */
+        /** The initiator did not request commit before the deadline. */
         TIMEOUT,
         /** A vote was still missing at the deadline. */
         UNREACHABLE,
-        /** The set of branches that the initiator saw is not the set that was enlisted. */
+        /** The branches listed in the commit request do not match the enlisted branches. */
         BRANCH_MISMATCH,
-        /** The leader that began it is gone and left no record of it. */
+        /** The leader that began the transaction failed, and left too little state for its successor to commit it. */
         COORDINATOR_LOST,
-        /** Its own leader has no record of it any more: presumed abort. */
+        /** The leader that began the transaction no longer has a record of it, so it is presumed aborted. */
         PRESUMED,
-        /** An operator resolved it so. */
+        /** An operator aborted the transaction. The coordinator does not currently report this code. */
         OPERATOR
     }
 
-    /** A reason without branch and message. */
+    /** Creates a reason that has no branch and no message. */
     public static AbortReason of(Code code) {
         return new AbortReason(code, null, null);
     }
 
-    /** A reason that one branch gave. */
+    /** Creates a reason that is attributed to the given branch. */
     public static AbortReason ofBranch(Code code, String branch, @Nullable String message) {
         return new AbortReason(code, branch, message);
     }

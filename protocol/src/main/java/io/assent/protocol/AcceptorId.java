@@ -3,11 +3,13 @@ package io.assent.protocol;
 import java.util.HexFormat;
 
 /**
- * An acceptor: a replica together with the storage in which it keeps its promises. A replica that lost its storage is
- * another acceptor, because it may have promised what it does not know any more (Q1).
+ * Identifies a Paxos Commit acceptor: a replica together with the storage that holds its promises.
  *
- * @param replica id of the replica, never empty
- * @param incarnation 64 random bits that were written when the storage was founded, never 0
+ * <p>A replica that has lost its storage counts as a different acceptor, because it may have made promises that it no
+ * longer remembers (Q1).
+ *
+ * @param replica the replica id, never empty
+ * @param incarnation 64 random bits generated when the storage was created, never 0
  */
 public record AcceptorId(String replica, long incarnation) implements Comparable<AcceptorId> {
 
@@ -18,9 +20,9 @@ public record AcceptorId(String replica, long incarnation) implements Comparable
     }
 
     /**
-     * Reads what {@link #incarnationText} wrote.
+     * Creates an id from a replica id and an incarnation in the format of {@link #incarnationText}.
      *
-     * @throws IllegalArgumentException when it is not 16 hexadecimal digits, or all of them are 0
+     * @throws IllegalArgumentException if the incarnation is not 16 hexadecimal digits, or is zero
      */
     public static AcceptorId of(String replica, String incarnationText) {
         if (incarnationText.length() != 2 * Long.BYTES) {
@@ -29,7 +31,7 @@ public record AcceptorId(String replica, long incarnation) implements Comparable
         return new AcceptorId(replica, HexFormat.fromHexDigitsToLong(incarnationText));
     }
 
-    /** The incarnation as 16 hexadecimal digits: its form on the wire, in files and in messages to people. */
+    /** Returns the incarnation as 16 hexadecimal digits, the format used on the wire, in files and in messages. */
     public String incarnationText() {
         return HexFormat.of().toHexDigits(incarnation);
     }

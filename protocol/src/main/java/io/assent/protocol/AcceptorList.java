@@ -4,20 +4,24 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The acceptors of a transaction: the 2F+1 replicas of its home group as the first record of its birth term lists them,
- * whatever the members of the group are today (Q2). Majorities are counted in it, by identity with incarnation.
+ * The acceptors of a Paxos Commit transaction: the 2F+1 replicas of its home group, as recorded in the log for the
+ * transaction's birth term.
  *
- * @param acceptors one for each replica, in the order of that record, which numbers them from 0
+ * <p>Later changes to the group's membership do not affect the list (Q2). Majorities are counted against this list, and
+ * an acceptor counts only if both its replica id and its incarnation match.
+ *
+ * @param acceptors one entry per replica, in the order of the log record; an acceptor's index is its zero-based
+ *     position
  */
 public record AcceptorList(List<Entry> acceptors) {
 
-    /** So that a set of acceptors fits a word; far more than a group has replicas. */
+    /** The maximum list size. It lets a set of acceptors fit in a {@code long} and far exceeds any real group size. */
     private static final int MOST = 63;
 
     /**
-     * One acceptor.
+     * An acceptor and its address.
      *
-     * @param url where its node is reached
+     * @param url the base URL of the acceptor's node
      */
     public record Entry(AcceptorId id, String url) {}
 
@@ -31,17 +35,16 @@ public record AcceptorList(List<Entry> acceptors) {
         }
     }
 
-    /** How many there are. */
     public int size() {
         return acceptors.size();
     }
 
-    /** F+1: how many must accept. */
+    /** Returns the quorum size, F+1. */
     public int majority() {
         return acceptors.size() / 2 + 1;
     }
 
-    /** The position of an acceptor, -1 when it is not in the list; another incarnation is not. */
+    /** Returns the index of the acceptor, or -1 if the list does not contain it with this incarnation. */
     public int indexOf(AcceptorId id) {
         for (int i = 0; i < acceptors.size(); i++) {
             if (acceptors.get(i).id().equals(id)) {
@@ -51,12 +54,12 @@ public record AcceptorList(List<Entry> acceptors) {
         return -1;
     }
 
-    /** Whether it is in the list, with this incarnation. */
+    /** Returns whether the list contains the acceptor with this incarnation. */
     public boolean contains(AcceptorId id) {
         return indexOf(id) >= 0;
     }
 
-    /** Whether these contain F+1 acceptors of the list; others do not count. */
+    /** Returns whether the given ids include a majority of this list. Ids that are not in the list are ignored. */
     public boolean isMajority(Collection<AcceptorId> ids) {
         return ids.stream().distinct().filter(this::contains).count() >= majority();
     }

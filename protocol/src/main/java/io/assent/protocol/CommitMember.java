@@ -6,16 +6,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A branch as the initiator names it when it asks for commit.
+ * A branch as listed by the initiator in a commit or abort request. The leader merges it with the enlisted
+ * {@link Member} of the same participant, if there is one.
  *
  * @param participant the participant id
- * @param endpoint its endpoint, or null when it was enlisted before
- * @param fallbackEndpoint or null
- * @param protocols what it speaks, or null when the initiator does not tell
- * @param onePhase whether it can prove a one-phase commit
- * @param token which live branch did the work, or null (rule L8)
- * @param calls the answers that the initiator saw, or null
- * @param vote the vote that it hands over, or null
+ * @param endpoint the participant's endpoint; may be null if the branch is already enlisted
+ * @param fallbackEndpoint the endpoint for second-phase messages if {@code endpoint} refuses connections, or null
+ * @param protocols the protocols that the participant supports, or null if not specified
+ * @param onePhase whether the participant supports one-phase commit and can prove its outcome afterwards
+ * @param token the token of the live branch that did the work, or null (rule L8)
+ * @param calls the number of business calls for which the initiator received a response, or null
+ * @param vote the vote that the initiator hands over with the request, or null
  */
 public record CommitMember(
         String participant,
@@ -31,7 +32,7 @@ public record CommitMember(
         protocols = protocols == null ? null : List.copyOf(protocols);
     }
 
-    /** An enlisted member, named again. */
+    /** Creates an instance with the same values as the given member. */
     public static CommitMember of(Member m) {
         return new CommitMember(
                 m.participant(),
@@ -44,7 +45,7 @@ public record CommitMember(
                 m.vote());
     }
 
-    /** Whether the branches name exactly the participants of the members. */
+    /** Returns whether the branches and the members have exactly the same participants. */
     public static boolean nameAll(List<CommitMember> branches, List<Member> members) {
         List<Member> named =
                 branches.stream().map(b -> Member.of(b.participant(), "")).toList();
@@ -52,9 +53,12 @@ public record CommitMember(
     }
 
     /**
-     * The members that the initiator saw, merged with what is enlisted; null when the two sets differ.
+     * Merges the branches listed by the initiator with the enlisted members.
      *
-     * @param protocol that of the transaction; where it allows no shortcuts, nothing remains of one
+     * @param protocol the transaction's protocol; unless it {@linkplain Protocol#allowsShortcuts allows shortcuts},
+     *     one-phase support and handed-over votes other than NO are dropped from the listed branches
+     * @return the merged members, or null if an enlisted member is not listed, or a listed branch is a duplicate,
+     *     conflicts with its enlistment, or is new and has no endpoint
      */
     public static @Nullable List<Member> merge(List<CommitMember> branches, List<Member> enlisted, Protocol protocol) {
         List<Member> all = new ArrayList<>();
@@ -71,8 +75,9 @@ public record CommitMember(
     }
 
     /**
-     * The members to whom an abort is told: those enlisted, and who is named besides and can be reached. How the latter
-     * have voted does not matter, and what is named wrongly stops no abort.
+     * Returns the members to notify of an abort: the enlisted members, plus every other listed branch that has an
+     * endpoint. The votes of these additional branches are discarded. Invalid entries are skipped, so they never
+     * prevent an abort.
      */
     public static List<Member> united(List<Member> enlisted, List<CommitMember> named) {
         List<Member> all = new ArrayList<>(enlisted);
@@ -94,7 +99,7 @@ public record CommitMember(
         return null;
     }
 
-    /** The member that is enlisted on the way, or null when there is no endpoint to reach it. */
+    /** Converts a branch that was not enlisted before into a member. Returns null if the branch has no endpoint. */
     public @Nullable Member toMember() {
         return endpoint == null
                 ? null
@@ -109,15 +114,15 @@ public record CommitMember(
                         vote);
     }
 
-    /** The same without a vote before PREPARE, unless it is NO, and without one phase. */
+    /** Returns a copy without one-phase support and without a handed-over vote other than NO. */
     private CommitMember withoutShortcuts() {
         Vote refusal = vote == Vote.NO ? Vote.NO : null;
         return new CommitMember(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, refusal);
     }
 
     /**
-     * The enlisted member with what the initiator adds to it, or null when it is another branch. The calls named here
-     * count; an earlier vote counts only with the same calls.
+     * Merges this branch into the enlisted member, or returns null if their endpoints or tokens conflict. This branch's
+     * call count takes precedence, and the enlisted vote is kept only if the call count is unchanged.
      */
     private @Nullable Member mergedInto(Member enlisted) {
         boolean otherEndpoint = endpoint != null && !endpoint.equals(enlisted.endpoint());

@@ -1,14 +1,14 @@
 package io.assent.protocol;
 
 /**
- * What a participant did with its branch without, or against, the decision (X/Open XA: XA_HEURCOM, XA_HEURRB,
- * XA_HEURMIX, XA_HEURHAZ).
+ * The kind of a heuristic outcome, in which a branch completed without, or contrary to, the coordinator's decision. The
+ * constants correspond to XA_HEURCOM, XA_HEURRB, XA_HEURMIX and XA_HEURHAZ of X/Open XA.
  */
 public enum HeuristicKind {
     COMMIT(0),
     ROLLBACK(1),
     MIXED(2),
-    /** Something of the kind may have happened; the participant cannot tell. */
+    /** The branch may have completed heuristically, but the participant cannot determine how. */
     HAZARD(3);
 
     private final int code;
@@ -17,15 +17,15 @@ public enum HeuristicKind {
         this.code = code;
     }
 
-    /** The stable number that log records carry. */
+    /** Returns the stable code that represents this kind in log records. */
     public int code() {
         return code;
     }
 
     /**
-     * The kind with this code.
+     * Returns the kind with the given code.
      *
-     * @throws IllegalArgumentException when no kind has it
+     * @throws IllegalArgumentException if the code is unknown
      */
     public static HeuristicKind ofCode(int code) {
         return switch (code) {

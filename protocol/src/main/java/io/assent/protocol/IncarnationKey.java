@@ -6,12 +6,14 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The secret of one incarnation of a group, under which its transaction ids carry a message authentication code, so
- * that a forged id is recognised without a look into the log. HMAC-SHA-256 (RFC 2104), truncated to 32 bits.
+ * The secret key that authenticates the transaction ids of one incarnation of a group.
+ *
+ * <p>Each id contains a message authentication code (MAC), so a forged id can be detected without consulting the log.
+ * The MAC is HMAC-SHA-256 (RFC 2104), truncated to 32 bits.
  */
 public final class IncarnationKey {
 
-    /** Length of the key in bytes. */
+    /** The length of a key in bytes. */
     public static final int LENGTH = 32;
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -20,9 +22,9 @@ public final class IncarnationKey {
     private final SecretKeySpec secret;
 
     /**
-     * A key of exactly {@value #LENGTH} secret random bytes.
+     * Creates a key from {@value #LENGTH} secret random bytes.
      *
-     * @throws IllegalArgumentException when the length differs
+     * @throws IllegalArgumentException if the array has a different length
      */
     public IncarnationKey(byte[] bytes) {
         if (bytes.length != LENGTH) {
@@ -32,12 +34,14 @@ public final class IncarnationKey {
         this.secret = new SecretKeySpec(this.bytes, ALGORITHM);
     }
 
-    /** A copy of the key's bytes, for the log only. */
+    /**
+     * Returns a copy of the key material. Intended only for persisting the key in the replicated log and its snapshots.
+     */
     public byte[] toByteArray() {
         return bytes.clone();
     }
 
-    /** The first 32 bits of the code over the first {@code length} bytes of {@code data}. */
+    /** Returns the first 32 bits of the MAC of the first {@code length} bytes of {@code data}. */
     int code(byte[] data, int length) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
@@ -60,7 +64,7 @@ public final class IncarnationKey {
         return Arrays.hashCode(bytes);
     }
 
-    /** Never shows the key. */
+    /** Returns a placeholder that does not reveal the key. */
     @Override
     public String toString() {
         return "IncarnationKey[hidden]";

@@ -7,17 +7,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a transaction: a participant and how its branch is reached and recognised. The list of members is
- * frozen when commit is asked for; from then on it is the J of the papers.
+ * A participant in a transaction, with the information needed to reach and identify its branch.
  *
- * @param participant the participant id, {@code [A-Za-z0-9._-]{1,64}}; it names one resource and is the branch id
- * @param endpoint absolute URL to which messages for the branch go
- * @param fallbackEndpoint where messages of the second phase go when the endpoint refuses connections, or null
- * @param protocols the commit protocols that the participant speaks, sorted, without duplicates
- * @param onePhase whether it can prove a one-phase commit
- * @param token which live branch did the work (rule L8), or null where work cannot be lost by a restart
- * @param calls how many business calls the initiator saw answered (rule L8), 0 or more, or null when it does not tell
- * @param vote the vote handed over or collected so far, or null
+ * <p>The member list is frozen when commit is requested. The frozen list is called J in the rules and in the
+ * literature.
+ *
+ * @param participant the participant id, matching {@code [A-Za-z0-9._-]{1,64}}; it identifies one resource and also
+ *     serves as the branch id
+ * @param endpoint the absolute URL to which the branch's messages are sent
+ * @param fallbackEndpoint the endpoint for second-phase messages if {@code endpoint} refuses connections, or null
+ * @param protocols the commit protocols that the participant supports, sorted and without duplicates
+ * @param onePhase whether the participant supports one-phase commit and can prove its outcome afterwards
+ * @param token the token of the live branch that did the work (rule L8), or null if the participant cannot lose work in
+ *     a restart
+ * @param calls the number of business calls for which the initiator received a response (rule L8), 0 or more, or null
+ *     if not reported
+ * @param vote the vote that was handed over or collected, or null if there is none yet
  */
 public record Member(
         String participant,
@@ -29,7 +34,10 @@ public record Member(
         @Nullable Integer calls,
         @Nullable Vote vote) {
 
-    /** What a participant speaks that names nothing: PAXOS_COMMIT works for it by relay, THREE_PHASE must be named. */
+    /**
+     * The protocols assumed for a participant that declares none. PAXOS_COMMIT is included because the leader can relay
+     * the participant's vote to the acceptors. THREE_PHASE must be declared explicitly.
+     */
     public static final List<Protocol> DEFAULT_PROTOCOLS = List.of(Protocol.TWO_PHASE, Protocol.PAXOS_COMMIT);
 
     private static final Pattern PARTICIPANT_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -38,33 +46,35 @@ public record Member(
         protocols = List.copyOf(protocols);
     }
 
-    /** A member that is known by name and endpoint only. */
+    /** Creates a member with the given id and endpoint, and defaults for everything else. */
     public static Member of(String participant, String endpoint) {
         return new Member(participant, endpoint, null, DEFAULT_PROTOCOLS, false, null, null, null);
     }
 
-    /** Whether a participant may be called so. */
+    /** Returns whether the text is a valid participant id. */
     public static boolean isParticipantId(String text) {
         return PARTICIPANT_ID.matcher(text).matches();
     }
 
-    /** The same member with this vote. */
+    /** Returns a copy with the given vote. */
     public Member withVote(@Nullable Vote newVote) {
         return new Member(participant, endpoint, fallbackEndpoint, protocols, onePhase, token, calls, newVote);
     }
 
-    /** The same member as the branch with this token and count of calls. */
+    /** Returns a copy with the given token and call count. */
     public Member withWork(@Nullable String newToken, @Nullable Integer newCalls) {
         return new Member(participant, endpoint, fallbackEndpoint, protocols, onePhase, newToken, newCalls, vote);
     }
 
-    /** Returns this member without the optimisations of two-phase commit: one-phase commit and an early vote other than NO. */
+    /**
+     * Returns a copy without the optimisations of two-phase commit: one-phase commit and an early vote other than NO.
+     */
     public Member withoutShortcuts() {
         Vote refusal = vote == Vote.NO ? Vote.NO : null;
         return new Member(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, refusal);
     }
 
-    /** Whether the two lists name the same participants, in any order. */
+    /** Returns whether the two lists contain the same participants, in any order. */
     public static boolean sameParticipants(List<Member> some, List<Member> others) {
         return some.size() == others.size() && participants(some).equals(participants(others));
     }

@@ -1,6 +1,6 @@
 package io.assent.protocol;
 
-/** What a transaction, or a branch of it, came to. It never changes once it is known. */
+/** The final result of a transaction or of one of its branches. An outcome never changes once it is known. */
 public enum Outcome {
     COMMITTED(1),
     ABORTED(2);
@@ -11,15 +11,15 @@ public enum Outcome {
         this.code = code;
     }
 
-    /** The stable number that log records carry; fits two bits and is never 0. */
+    /** Returns the stable code that represents this outcome in log records. It fits in two bits and is never 0. */
     public int code() {
         return code;
     }
 
     /**
-     * The outcome with this code.
+     * Returns the outcome with the given code.
      *
-     * @throws IllegalArgumentException when no outcome has it
+     * @throws IllegalArgumentException if the code is unknown
      */
     public static Outcome ofCode(int code) {
         return switch (code) {

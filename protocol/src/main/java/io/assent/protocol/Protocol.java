@@ -1,10 +1,13 @@
 package io.assent.protocol;
 
-/** The atomic commit protocol that a transaction runs; chosen at begin, part of its id, never changed. */
+/**
+ * The atomic commit protocol of a transaction. It is chosen when the transaction begins, is encoded in the transaction
+ * id, and cannot change.
+ */
 public enum Protocol {
     /** Two-phase commit with presumed abort (Mohan, Lindsay, Obermarck 1986). */
     TWO_PHASE(0),
-    /** Three-phase commit over a replicated decision (after Skeen 1981). */
+    /** Three-phase commit with a replicated decision (based on Skeen 1981). */
     THREE_PHASE(1),
     /** Paxos Commit (Gray and Lamport 2006). */
     PAXOS_COMMIT(2);
@@ -15,14 +18,14 @@ public enum Protocol {
         this.code = code;
     }
 
-    /** The stable number that ids and log records carry, 0 to 3. */
+    /** Returns the stable code, 0 to 3, that represents this protocol in transaction ids and log records. */
     public int code() {
         return code;
     }
 
     /**
-     * Whether acceptors decide by a ballot, and the log only keeps what they chose (Q7). Of such a transaction the log may
-     * know nothing while it is committed (Q4).
+     * Returns whether acceptors decide the outcome, with the log only recording their choice (Q7). Such a transaction
+     * may be committed even though the log has no record of it (Q4).
      */
     public boolean asksAcceptors() {
         return switch (this) {
@@ -32,8 +35,9 @@ public enum Protocol {
     }
 
     /**
-     * Whether the members write down that the decision is commit before anybody is told to show it. So one that no
-     * coordinator answers may learn it from its peers (T1), and one that knows it may commit alone.
+     * Returns whether members persist the commit decision before any of them is told to commit. If so, a member that
+     * cannot reach a coordinator may learn the decision from its peers (T1), and a member that knows the decision may
+     * commit on its own.
      */
     public boolean preCommits() {
         return switch (this) {
@@ -42,7 +46,7 @@ public enum Protocol {
         };
     }
 
-    /** Whether a vote may come before PREPARE, or be READ_ONLY, and the only member may commit by itself (section 1.5). */
+    /** Returns whether the protocol allows votes before PREPARE, READ_ONLY votes and one-phase commit (section 1.5). */
     public boolean allowsShortcuts() {
         return switch (this) {
             case TWO_PHASE -> true;
@@ -51,9 +55,9 @@ public enum Protocol {
     }
 
     /**
-     * The protocol with this code.
+     * Returns the protocol with the given code.
      *
-     * @throws IllegalArgumentException when no protocol has it
+     * @throws IllegalArgumentException if the code is unknown
      */
     public static Protocol ofCode(int code) {
         return switch (code) {

@@ -1,21 +1,21 @@
 package io.assent.protocol;
 
-/** Why a leader refuses a request about a transaction; a refused request changes nothing. */
+/** The reason why a leader rejects a request for a transaction. A rejected request has no effect. */
 public enum RequestRefusal {
-    /** The log has not yet confirmed what the request builds on, as that this leader owns the transaction. */
+    /** The request depends on a record that is not applied yet, such as this leader's adoption of the transaction. */
     ADOPTING,
-    /** Commit or abort was asked for already. */
+    /** Commit or abort has already been requested. */
     NOT_ACTIVE,
-    /** The participant is enlisted with another endpoint, or as another live branch. */
+    /** The participant is already enlisted with a different endpoint or branch token. */
     BRANCH_CONFLICT,
-    /** The participant does not speak the transaction's protocol. */
+    /** The participant does not support the transaction's protocol. */
     UNSUPPORTED_PROTOCOL,
-    /** Commit without naming branches, and nothing is enlisted. */
+    /** The commit request omits the branch list, and no branch is enlisted. */
     NO_BRANCHES,
-    /** Commit repeated with other participants than the decided ones. */
+    /** A retried commit request lists different participants than the decision. */
     BRANCH_MISMATCH,
-    /** Abort asked, and the outcome is commit. */
+    /** Abort was requested, but the transaction has committed. */
     ALREADY_COMMITTED,
-    /** An operator tells of a branch that waits for nobody, or of a transaction that is undecided. */
+    /** An operator tried to resolve a branch that needs no resolution, or a branch of an undecided transaction. */
     NOTHING_TO_RESOLVE
 }

@@ -4,19 +4,26 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a transaction: 25 bytes {@code group16 | incarnation64 | term32 | sequence32 | protocol2 | random22 |
- * mac32}, big endian, written as 40 characters of lower-case base32hex (RFC 4648 section 7). Ids of one incarnation
- * sort, as bytes and as text, by birth: first by the term of the leader that began them, then by its sequence number.
+ * The unique identifier of a transaction.
+ *
+ * <p>An id consists of 25 big-endian bytes with the following fields and bit widths: {@code group16 | incarnation64 |
+ * term32 | sequence32 | protocol2 | random22 | mac32}.
+ *
+ * <p>The text form is 40 characters of lower-case base32hex (RFC 4648 section 7).
+ *
+ * <p>The term and the sequence number are called the transaction's <em>birth</em>. Ids of one incarnation sort in birth
+ * order, both as bytes and as text: first by the term of the leader that began the transaction, then by the sequence
+ * number within that term.
  */
 public final class TransactionId implements Comparable<TransactionId> {
 
-    /** Length in bytes. */
+    /** The length of the binary form in bytes. */
     public static final int LENGTH = 25;
 
-    /** Length of the text form in characters. */
+    /** The length of the text form in characters. */
     public static final int TEXT_LENGTH = 40;
 
-    /** How many leading characters of the text form name the group and its incarnation. */
+    /** The number of leading characters of the text form that encode the group and its incarnation. */
     public static final int INCARNATION_TEXT_LENGTH = 16;
 
     private static final String ALPHABET = "0123456789abcdefghijklmnopqrstuv";
@@ -46,12 +53,12 @@ public final class TransactionId implements Comparable<TransactionId> {
     }
 
     /**
-     * Where a transaction is born.
+     * The group, incarnation, term and sequence number under which a transaction begins.
      *
-     * @param group home group, 0 to 65,535
+     * @param group the home group, 0 to 65,535
      * @param incarnation the group's incarnation
-     * @param term Raft term of the leader that begins it, 1 to 2^32 - 1
-     * @param sequence its number in that term, 0 to 2^32 - 1
+     * @param term the Raft term of the leader that begins the transaction, 1 to 2^32 - 1
+     * @param sequence the transaction's sequence number within that term, 0 to 2^32 - 1
      */
     public record Birth(int group, long incarnation, long term, long sequence) {
         public Birth {
@@ -63,9 +70,9 @@ public final class TransactionId implements Comparable<TransactionId> {
     }
 
     /**
-     * Makes the id of a new transaction.
+     * Creates the id of a new transaction.
      *
-     * @param random its lower 22 bits become part of the id
+     * @param random a random value whose lower 22 bits become part of the id
      */
     public static TransactionId issue(Birth birth, Protocol protocol, int random, IncarnationKey key) {
         byte[] bytes = encode(birth, protocol.code() << 22 | (random & 0x3f_ffff));
@@ -74,8 +81,8 @@ public final class TransactionId implements Comparable<TransactionId> {
     }
 
     /**
-     * The greatest text that an id born there, or earlier in the same incarnation, can have: every such id sorts at or
-     * below it. This is how a horizon is written on the wire.
+     * Returns the inclusive upper bound, in text form, of all ids that have the given birth or an earlier one in the
+     * same incarnation. This is the wire format of a horizon.
      */
     public static String upperBound(Birth birth) {
         byte[] bytes = encode(birth, 0xff_ffff);
@@ -94,21 +101,20 @@ public final class TransactionId implements Comparable<TransactionId> {
     }
 
     /**
-     * Reads the text form.
+     * Parses the text form. The MAC is not verified; use {@link #isGenuine} for that.
      *
-     * @throws MalformedTransactionIdException when it is not one; a wrong code is not noticed here, see
-     *     {@link #isGenuine}
+     * @throws MalformedTransactionIdException if the text is not a well-formed id
      */
     public static TransactionId parse(String text) {
         TransactionId id = new TransactionId(fromText(text));
-        id.text = text; // An id has one text only.
+        id.text = text; // The text form is canonical, so the input can be cached.
         return id;
     }
 
     /**
-     * Reads the 25 bytes.
+     * Parses the 25-byte binary form.
      *
-     * @throws MalformedTransactionIdException when there are more or less, or they name no known protocol
+     * @throws MalformedTransactionIdException if the length is wrong or the bytes encode an unknown protocol
      */
     public static TransactionId ofBytes(byte[] bytes) {
         if (bytes.length != LENGTH) {
@@ -141,7 +147,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         return bytes;
     }
 
-    /** Whether this has the length and the characters of the text form; it may still be no id. */
+    /** Returns whether the text has the length and alphabet of an id. Such a text may still fail to parse. */
     public static boolean looksLikeOne(String text) {
         boolean fits = text.length() == TEXT_LENGTH;
         for (int i = 0; fits && i < TEXT_LENGTH; i++) {
@@ -150,7 +156,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         return fits;
     }
 
-    /** The place of a character in the alphabet, or -1. */
+    /** Returns the value of a base32hex digit, or -1 if the character is not one. */
     private static int digit(char c) {
         if (c >= '0' && c <= '9') {
             return c - '0';
@@ -172,44 +178,50 @@ public final class TransactionId implements Comparable<TransactionId> {
         return text.toString();
     }
 
-    /** Whether the id was issued under this key; a forged one passes with a chance of 1 in 2^32. */
+    /** Returns whether this id was issued with the given key. A forged id passes with a probability of 1 in 2^32. */
     public boolean isGenuine(IncarnationKey key) {
         return key.code(toByteArray(), MAC_OFFSET) == mac;
     }
 
-    /** The home group, 0 to 65,535. */
+    /** Returns the number of the home group, 0 to 65,535. */
     public int group() {
         return group;
     }
 
-    /** The incarnation of the home group. */
+    /** Returns the incarnation of the home group. */
     public long incarnation() {
         return incarnation;
     }
 
-    /** The Raft term of the leader that began it: its owner until another leader adopts it. */
+    /**
+     * Returns the Raft term of the leader that began the transaction. That term owns the transaction until a later
+     * leader adopts it.
+     */
     public long birthTerm() {
         return birthTerm & UNSIGNED_INT;
     }
 
-    /** Its number among the transactions of its birth term, from 0, dense. */
+    /** Returns the sequence number within the birth term. Sequence numbers start at 0 and have no gaps. */
     public long sequence() {
         return sequence & UNSIGNED_INT;
     }
 
-    /** The protocol it runs. */
+    /** Returns the transaction's commit protocol. */
     public Protocol protocol() {
         return Protocol.ofCode(tag >>> 22);
     }
 
-    /** The 25 bytes, a fresh copy; also the global transaction id of its XA branches. */
+    /** Returns the binary form in a new array. It is also the global transaction id of the XA branches. */
     public byte[] toByteArray() {
         byte[] bytes = encode(new Birth(group, incarnation, birthTerm(), sequence()), tag);
         ByteBuffer.wrap(bytes).putInt(MAC_OFFSET, mac);
         return bytes;
     }
 
-    /** The first {@value #INCARNATION_TEXT_LENGTH} characters of the text: the group and its incarnation. */
+    /**
+     * Returns the first {@value #INCARNATION_TEXT_LENGTH} characters of the text form, which encode the group and its
+     * incarnation.
+     */
     public String incarnationText() {
         return toString().substring(0, INCARNATION_TEXT_LENGTH);
     }
@@ -234,7 +246,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         return 31 * (31 * (31 + birthTerm) + sequence) + mac;
     }
 
-    /** The text form, 40 characters. */
+    /** Returns the 40-character text form. */
     @Override
     public String toString() {
         String known = text;

@@ -1,12 +1,12 @@
 package io.assent.protocol;
 
-/** A participant's answer to PREPARE. */
+/** A participant's response to PREPARE. */
 public enum Vote {
-    /** Prepared: the branch can be committed whatever happens to the participant, and it will not decide alone. */
+    /** The branch is prepared. It can be committed even after a crash, and it will not decide on its own. */
     YES(0),
     /** The branch is rolled back and can never commit. */
     NO(1),
-    /** The branch changed nothing, has ended, and wants no second phase (TWO_PHASE only). */
+    /** The branch made no changes, has ended, and takes no part in the second phase (TWO_PHASE only). */
     READ_ONLY(2);
 
     private final int code;
@@ -15,15 +15,15 @@ public enum Vote {
         this.code = code;
     }
 
-    /** The stable number that log records carry. */
+    /** Returns the stable code that represents this vote in log records. */
     public int code() {
         return code;
     }
 
     /**
-     * The vote with this code.
+     * Returns the vote with the given code.
      *
-     * @throws IllegalArgumentException when no vote has it
+     * @throws IllegalArgumentException if the code is unknown
      */
     public static Vote ofCode(int code) {
         return switch (code) {

@@ -1,4 +1,8 @@
-/** Identifiers, votes, outcomes and members: the words that every commit protocol of Assent shares. */
+/**
+ * Core types shared by all commit protocols: transaction ids, members, votes and outcomes.
+ *
+ * <p>Comments in this module cite the rule ids and section numbers of {@code docs/rules.md}.
+ */
 @NullMarked
 package io.assent.protocol;
 
