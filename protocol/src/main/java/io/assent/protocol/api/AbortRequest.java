@@ -4,15 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/transactions/{id}/abort}; every field, and the body itself, may be left out.
+ * The request body of {@code POST /v1/transactions/{id}/abort}. The body and all of its fields are optional.
  *
- * @param message the initiator's words for the abort reason
- * @param branches the branches that the initiator saw, as at commit: who is not enlisted is told to abort as well
+ * @param message the initiator's explanation, which is included in the abort reason
+ * @param branches the branches known to the initiator, in the same format as in a commit request; listed branches are
+ *     told to abort even if they are not enlisted
  */
 public record AbortRequest(
         @Nullable String message, @Nullable List<@Nullable CommitBranch> branches) {
 
-    /** An abort that names no branches: only those enlisted are told. */
+    /** Creates a request that lists no branches, so that only enlisted branches are told to abort. */
     public AbortRequest(@Nullable String message) {
         this(message, null);
     }

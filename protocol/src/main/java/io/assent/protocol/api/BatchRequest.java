@@ -4,18 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/batch}: requests that have nothing to do with each other but that they came up at the same time.
+ * The request body of {@code POST /v1/batch}, which submits several independent requests at once.
  *
- * @param requests at most 256
+ * @param requests the requests, at most 256
  */
 public record BatchRequest(@Nullable List<@Nullable Item> requests) {
 
     /**
-     * One request: exactly one of {@code begin}, {@code commit} and {@code abort}, which is what the request that does this
-     * alone has as its body.
+     * One request in a batch. Exactly one of {@code begin}, {@code commit} and {@code abort} must be set, to the body
+     * that the individual request would have.
      *
-     * @param transaction id of the transaction to commit or abort
-     * @param key idempotency key of the begin; may be left out
+     * @param transaction the id of the transaction to commit or abort
+     * @param key the optional idempotency key of a begin request
      */
     public record Item(
             @Nullable String transaction,
@@ -23,13 +23,13 @@ public record BatchRequest(@Nullable List<@Nullable Item> requests) {
             @Nullable BeginRequest begin,
             @Nullable CommitRequest commit,
             @Nullable AbortRequest abort) {
-        /** The path to which it would be sent alone. */
+        /** Returns the path of the equivalent individual request. */
         public String path() {
             String all = "/v1/transactions";
             return begin != null ? all : all + "/" + transaction + (commit != null ? "/commit" : "/abort");
         }
 
-        /** The body that it would have alone. */
+        /** Returns the body of the equivalent individual request. */
         public @Nullable Object body() {
             return begin != null ? begin : commit != null ? commit : abort;
         }

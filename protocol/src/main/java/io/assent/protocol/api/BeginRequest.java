@@ -4,13 +4,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/transactions}; every field, and the body itself, may be left out.
+ * The request body of {@code POST /v1/transactions}. The body and all of its fields are optional.
  *
- * @param protocol name of a {@link io.assent.protocol.Protocol}, default TWO_PHASE
- * @param timeout ISO-8601 duration until commit must be asked for and every vote given, 100 ms to 24 h, default 30 s
- * @param name what the transaction does, for people, at most 128 characters
- * @param initiator who begins it, at most 64 characters
- * @param labels at most 16 pairs of at most 64 and 256 characters
+ * @param protocol the name of the commit {@link io.assent.protocol.Protocol}; defaults to TWO_PHASE
+ * @param timeout the ISO-8601 duration within which commit must be requested and all votes must arrive, from 100 ms to
+ *     24 h; defaults to 30 s
+ * @param name a human-readable name for the transaction, at most 128 characters
+ * @param initiator the name of the application that begins the transaction, at most 64 characters
+ * @param labels up to 16 key-value pairs, with keys of at most 64 characters and values of at most 256
  */
 public record BeginRequest(
         @Nullable String protocol,

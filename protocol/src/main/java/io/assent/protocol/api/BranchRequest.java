@@ -4,16 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/transactions/{id}/branches}: a branch to enlist.
+ * The request body of {@code POST /v1/transactions/{id}/branches}, which enlists a branch.
  *
  * @param participant required; the participant id, which is also the branch id
- * @param endpoint required; absolute URL of the participant's endpoint
- * @param fallbackEndpoint where the second phase goes when the endpoint refuses connections
- * @param protocols names of the protocols that the participant speaks, default TWO_PHASE and PAXOS_COMMIT
- * @param onePhase whether it can prove a one-phase commit, default no
- * @param token which live branch does the work (rule L8)
- * @param calls how many business calls were answered so far (rule L8), 0 or more
- * @param vote YES or READ_ONLY when the branch is prepared already; counts in TWO_PHASE only
+ * @param endpoint required; the absolute URL of the participant's endpoint
+ * @param fallbackEndpoint the URL for second-phase messages if the endpoint refuses connections
+ * @param protocols the names of the protocols that the participant supports; defaults to TWO_PHASE and PAXOS_COMMIT
+ * @param onePhase whether the participant supports one-phase commit and can prove its outcome afterwards; defaults to
+ *     false
+ * @param token the token that identifies the live branch doing the work (rule L8)
+ * @param calls the number of business calls that have received a response so far (rule L8), 0 or more
+ * @param vote YES or READ_ONLY if the branch has already voted; used only by TWO_PHASE
  */
 public record BranchRequest(
         @Nullable String participant,

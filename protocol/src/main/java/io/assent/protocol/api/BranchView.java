@@ -3,15 +3,15 @@ package io.assent.protocol.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A branch of a transaction.
+ * A branch of a transaction, as returned by the API.
  *
  * @param participant the participant id, which is also the branch id
- * @param endpoint where its messages go; null where only its vote is remembered
- * @param fallbackEndpoint where its messages of the second phase go when the endpoint refuses connections, or null
+ * @param endpoint the URL to which the branch's messages are sent; null if only the branch's vote is still retained
+ * @param fallbackEndpoint the URL for second-phase messages if the endpoint refuses connections, or null
  * @param state WORKING, PREPARED, PRE_COMMITTED, COMMITTED or ABORTED
- * @param vote YES, NO, READ_ONLY, or null when it has not voted
- * @param attempts how many messages were sent to it; null after a change of leader
- * @param lastError why the last one got no reply; null when it got one, or after a change of leader
+ * @param vote YES, NO or READ_ONLY; null if the branch has not voted
+ * @param attempts the number of messages sent to the branch; null after a leader change
+ * @param lastError the reason why the last message received no reply; null if it received one, or after a leader change
  */
 public record BranchView(
         String participant,

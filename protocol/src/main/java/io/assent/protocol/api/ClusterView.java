@@ -4,44 +4,45 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answer of {@code GET /v1/cluster}, as the asked node sees it.
+ * The response body of {@code GET /v1/cluster}: the state of the cluster as seen by the responding node.
  *
  * @param nodes the configured nodes
  * @param groups the Raft groups
- * @param handedOverVotes {@code accept}, or {@code ignore} when PREPARE is always sent
+ * @param handedOverVotes {@code accept} if votes handed over by clients are used, or {@code ignore} if PREPARE is
+ *     always sent
  */
 public record ClusterView(List<Node> nodes, List<Group> groups, String handedOverVotes) {
 
     /**
-     * One coordinator process.
+     * A coordinator process.
      *
-     * @param id its id
-     * @param url base URL of its REST API
+     * @param id the node id
+     * @param url the base URL of the node's REST API
      * @param state UP, DOWN or UNKNOWN
-     * @param version version of Assent that it runs; null when it is not known
+     * @param version the Assent version that the node runs; null if unknown
      */
     public record Node(
             String id, String url, String state, @Nullable String version) {}
 
     /**
-     * One Raft group.
+     * A Raft group.
      *
-     * @param id its number
-     * @param incarnation the first 16 characters of the ids of its transactions; null until it is known
-     * @param leader id of the leading node; null when none is known
-     * @param term the highest Raft term seen
-     * @param replicas its replicas
+     * @param id the group number
+     * @param incarnation the 16-character prefix shared by the group's transaction ids; null until it is known
+     * @param leader the id of the leader node; null if no leader is known
+     * @param term the highest Raft term observed
+     * @param replicas the group's replicas
      */
     public record Group(
             int id, @Nullable String incarnation, @Nullable String leader, long term, List<Replica> replicas) {}
 
     /**
-     * One replica of a group.
+     * A replica of a Raft group.
      *
-     * @param node id of the node that holds it
+     * @param node the id of the node that hosts the replica
      * @param role LEADER, FOLLOWER, CANDIDATE or UNKNOWN
-     * @param lastIndex log index up to which it is known to have the log; null when it is not known
-     * @param lag how many entries it is behind the leader; null when it is not known
+     * @param lastIndex the highest log index that the replica is known to have; null if unknown
+     * @param lag the number of entries by which the replica trails the leader; null if unknown
      */
     public record Replica(
             String node,

@@ -4,16 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One branch that the initiator saw, in a {@link CommitRequest}.
+ * A branch that the initiator lists in a {@link CommitRequest} or an {@link AbortRequest}.
  *
  * @param participant required; the participant id
- * @param endpoint absolute URL; required unless the branch is enlisted already
- * @param fallbackEndpoint where the second phase goes when the endpoint refuses connections
- * @param protocols names of the protocols that the participant speaks, default TWO_PHASE and PAXOS_COMMIT
- * @param onePhase whether it can prove a one-phase commit, default no
- * @param token which live branch did the work (rule L8)
- * @param calls how many answers of business calls the initiator saw (rule L8), 0 or more
- * @param vote YES, READ_ONLY or NO when the branch told it already; YES and READ_ONLY count in TWO_PHASE only
+ * @param endpoint the absolute URL of the participant's endpoint; required unless the branch is already enlisted
+ * @param fallbackEndpoint the URL for second-phase messages if the endpoint refuses connections
+ * @param protocols the names of the protocols that the participant supports; defaults to TWO_PHASE and PAXOS_COMMIT
+ * @param onePhase whether the participant supports one-phase commit and can prove its outcome afterwards; defaults to
+ *     false
+ * @param token the token that identifies the live branch that did the work (rule L8)
+ * @param calls the number of business calls for which the initiator received a response (rule L8), 0 or more
+ * @param vote YES, READ_ONLY or NO if the branch has already reported its vote; YES and READ_ONLY are used only by
+ *     TWO_PHASE
  */
 public record CommitBranch(
         @Nullable String participant,

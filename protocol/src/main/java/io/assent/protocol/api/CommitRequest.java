@@ -5,9 +5,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/transactions/{id}/commit}; every field, and the body itself, may be left out. Not a record,
- * because no record may have a component {@code wait}; its constructor's parameters and its getters bear the JSON
- * names.
+ * The request body of {@code POST /v1/transactions/{id}/commit}. The body and all of its fields are optional.
+ *
+ * <p>This is a class because a record cannot have a component named {@code wait}. The names of the constructor
+ * parameters and getters determine the JSON field names.
  */
 public final class CommitRequest {
 
@@ -16,11 +17,13 @@ public final class CommitRequest {
     private final @Nullable String wait;
 
     /**
-     * A request to commit.
+     * Creates a commit request.
      *
-     * @param branches the whole set that the initiator saw; null: what is enlisted; empty: nothing
-     * @param await COMPLETION (default: until every branch has acknowledged) or DECISION
-     * @param wait ISO-8601 duration that the answer may take, at most 60 s, default 10 s
+     * @param branches all branches known to the initiator; null commits the enlisted branches, and an empty list states
+     *     that the transaction has no branches
+     * @param await when to respond: COMPLETION (the default) after every branch has acknowledged, or DECISION as soon
+     *     as the outcome is decided
+     * @param wait the maximum time to wait before responding, as an ISO-8601 duration of at most 60 s; defaults to 10 s
      */
     public CommitRequest(
             @Nullable List<@Nullable CommitBranch> branches, @Nullable String await, @Nullable String wait) {
@@ -29,17 +32,17 @@ public final class CommitRequest {
         this.wait = wait;
     }
 
-    /** The whole set that the initiator saw, or null. */
+    /** Returns all branches known to the initiator, or null to commit the enlisted branches. */
     public @Nullable List<@Nullable CommitBranch> getBranches() {
         return branches;
     }
 
-    /** COMPLETION, DECISION or null. */
+    /** Returns when to respond: COMPLETION, DECISION, or null for the default. */
     public @Nullable String getAwait() {
         return await;
     }
 
-    /** The ISO-8601 duration that the answer may take, or null. */
+    /** Returns the maximum time to wait before responding as an ISO-8601 duration, or null for the default. */
     public @Nullable String getWait() {
         return wait;
     }

@@ -1,9 +1,10 @@
 package io.assent.protocol.api;
 
 /**
- * Answer of {@code POST /v1/transactions/{id}/resolution} where two operators must say the same: one has.
+ * The response body of {@code POST /v1/transactions/{id}/resolution} when a resolution requires two operators and only
+ * the first has submitted it.
  *
- * @param by who has
- * @param confirmBefore instant before which another one must send the same branch and outcome
+ * @param by the operator who submitted the resolution
+ * @param confirmBefore the time before which a second operator must submit the same branch and outcome
  */
 public record ConfirmationView(String by, String confirmBefore) {}

@@ -3,9 +3,9 @@ package io.assent.protocol.api;
 import java.util.List;
 
 /**
- * Answer of {@code GET /v1/transactions/{id}/events}.
+ * The response body of {@code GET /v1/transactions/{id}/events}.
  *
- * @param events what happened, in this order
- * @param complete false when something may be missing: the leader has changed, or there was more than is kept
+ * @param events the events in the order in which they occurred
+ * @param complete false if events may be missing, because the leader changed or more events occurred than are retained
  */
 public record EventsView(List<EventView> events, boolean complete) {}

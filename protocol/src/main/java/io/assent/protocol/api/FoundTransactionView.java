@@ -5,10 +5,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction in an answer to a search: all that a {@link TransactionView} has, with its names, and two fields more.
+ * A transaction in a search result. It has all the fields of {@link TransactionView}, under the same names, and two
+ * additional ones.
  *
- * @param age how long ago it was begun, or, where that is not known any more, decided; null when neither is known
- * @param attention why somebody has to look at it, or null
+ * @param age the time elapsed since the transaction began, or since it was decided if the begin time is no longer
+ *     known; null if neither is known
+ * @param attention the reason why the transaction needs an operator's attention, or null
  */
 public record FoundTransactionView(
         String id,
@@ -30,7 +32,7 @@ public record FoundTransactionView(
         @Nullable String age,
         @Nullable AttentionView attention) {
 
-    /** The transaction with what a search adds. */
+    /** Creates a search result from a transaction view and the two additional fields. */
     public static FoundTransactionView of(
             TransactionView found, @Nullable String age, @Nullable AttentionView attention) {
         return new FoundTransactionView(

@@ -3,11 +3,11 @@ package io.assent.protocol.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unilateral outcome that a participant reported.
+ * A heuristic outcome reported by a participant.
  *
- * @param branch the participant
- * @param kind name of a {@link io.assent.protocol.HeuristicKind}
- * @param resolved true once an operator has dealt with it; absent before
+ * @param branch the participant id
+ * @param kind the name of a {@link io.assent.protocol.HeuristicKind}
+ * @param resolved true once an operator has resolved the heuristic outcome; absent until then
  */
 public record HeuristicView(
         String branch, String kind, @Nullable Boolean resolved) {}

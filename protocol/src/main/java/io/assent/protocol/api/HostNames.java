@@ -2,7 +2,7 @@ package io.assent.protocol.api;
 
 import java.util.Optional;
 
-/** The host of a URL, or of {@code host:port}, where {@link java.net.URI} knows none. */
+/** Diagnoses host names that {@link java.net.URI} cannot parse, in a URL or a {@code host:port} address. */
 public final class HostNames {
 
     private static final int SHOWN = 100;
@@ -10,9 +10,10 @@ public final class HostNames {
     private HostNames() {}
 
     /**
-     * What to do about an underscore in the host, which people give to containers and Java's URLs do not allow.
+     * Checks the host of an address for an underscore. Underscores are common in container names, but Java does not
+     * allow them in the host of a URL.
      *
-     * @return a sentence to follow the name of the setting or field; nothing when there is no underscore
+     * @return an error message to append to the name of the property or field, or empty if the host has no underscore
      */
     public static Optional<String> underscoreIn(String address) {
         String host = host(address);

@@ -3,11 +3,12 @@ package io.assent.protocol.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event of {@code GET /v1/events}, of any transaction that the filters let through.
+ * An event in the {@code GET /v1/events} stream, which covers all transactions that match the request's filters.
  *
- * @param transaction id of the transaction
- * @param name its name; absent when it has none
- * @param at as in {@link EventView}, like all that follows
+ * @param transaction the transaction id
+ * @param name the transaction's name; absent if it has none
+ * @param at the time at which the leader observed the event; this field and the following ones are the same as in
+ *     {@link EventView}
  */
 public record LiveEventView(
         String transaction,

@@ -3,18 +3,20 @@ package io.assent.protocol.api;
 import java.util.List;
 
 /**
- * Answer of {@code POST /v1/outcomes/lookup}.
+ * The response body of {@code POST /v1/outcomes/lookup}.
  *
- * @param outcomes one for each branch, in the order asked
- * @param horizons upper bounds of forgotten ids, 40 characters each, one for each incarnation that the node speaks for
+ * @param outcomes one outcome per requested branch, in request order
+ * @param horizons the upper bounds of forgotten transaction ids, 40 characters each, one for each incarnation that the
+ *     node reports on
  */
 public record LookupAnswer(List<Item> outcomes, List<String> horizons) {
 
     /**
-     * What one branch has come to. COMMITTED holds for this branch only: it voted YES and is a member of the decision.
+     * The outcome of one branch. COMMITTED applies to this branch only: it means that the branch voted YES and is a
+     * member of the commit decision.
      *
-     * @param transaction the transaction id as it was asked
-     * @param branch the participant id as it was asked
+     * @param transaction the transaction id from the request
+     * @param branch the participant id from the request
      * @param outcome COMMITTED, ABORTED, PENDING or EXPIRED
      */
     public record Item(String transaction, String branch, String outcome) {}

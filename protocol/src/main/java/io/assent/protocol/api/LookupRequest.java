@@ -4,14 +4,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/outcomes/lookup}.
+ * The request body of {@code POST /v1/outcomes/lookup}.
  *
- * @param branches required; at most 1,000 branches to ask about
+ * @param branches required; the branches to look up, at most 1,000
  */
 public record LookupRequest(@Nullable List<@Nullable Item> branches) {
 
     /**
-     * One branch to ask about.
+     * A branch whose outcome is requested.
      *
      * @param transaction required; the transaction id
      * @param branch required; the participant id

@@ -1,9 +1,9 @@
 package io.assent.protocol.api;
 
 /**
- * A node without whose part an answer may be incomplete.
+ * A node that did not contribute to a cluster-wide response, which may therefore be incomplete.
  *
- * @param node id of the node
- * @param reason what is wrong, a sentence
+ * @param node the node id
+ * @param reason a human-readable description of the failure
  */
 public record MissingNodeView(String node, String reason) {}

@@ -4,26 +4,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answer of {@code GET /v1/participants}.
+ * The response body of {@code GET /v1/participants}.
  *
- * @param participants the endpoints to which the coordinators send, or of which they wait for something: those in
- *     trouble first, then by URL
- * @param missing the nodes that did not tell what they know; empty when the answer is complete
+ * @param participants the endpoints that the coordinators send messages to or await replies from; unhealthy endpoints
+ *     come first, then the order is by URL
+ * @param missing the nodes that did not contribute their data; empty if the response is complete
  */
 public record ParticipantsView(List<Endpoint> participants, List<MissingNodeView> missing) {
 
     /**
-     * An endpoint, as the node sees it that has most trouble with it.
+     * The status of a participant endpoint, as seen by the node that reports the worst status for it.
      *
-     * @param endpoint its URL
-     * @param participants ids of the participants behind it that have a branch in an open transaction
-     * @param state UP, SLOW while a request has no answer yet, DOWN when the last one failed, or UNKNOWN when none was
-     *     sent lately
-     * @param waiting how many messages of all nodes wait for it
-     * @param lastError why it does not answer, or null when nothing is known to be wrong
-     * @param breaker CLOSED, HALF_OPEN or OPEN: while it is open, nothing is sent; null when nothing was sent lately
-     * @param node the node that sees it so
-     * @param oldest the oldest transaction in which it owes an answer, or null
+     * @param endpoint the endpoint URL
+     * @param participants the ids of the participants at this endpoint that have a branch in an open transaction
+     * @param state UP; SLOW while a request is awaiting its response; DOWN if the last request failed; or UNKNOWN if no
+     *     request was sent recently
+     * @param waiting the number of messages pending for this endpoint, summed over all nodes
+     * @param lastError the reason why the endpoint is not responding, or null if no problem is known
+     * @param breaker the circuit breaker state: CLOSED, HALF_OPEN or OPEN; nothing is sent while it is OPEN; null if no
+     *     request was sent recently
+     * @param node the node that reported this status
+     * @param oldest the oldest transaction that is awaiting a reply from this endpoint, or null
      */
     public record Endpoint(
             String endpoint,
@@ -36,11 +37,12 @@ public record ParticipantsView(List<Endpoint> participants, List<MissingNodeView
             @Nullable Owed oldest) {}
 
     /**
-     * A transaction in which an answer is owed.
+     * A transaction that is awaiting a reply from a branch.
      *
-     * @param transaction its id
-     * @param branch the branch that owes it
-     * @param since instant of its begin, or of its decision where that is not known; null when neither is
+     * @param transaction the transaction id
+     * @param branch the branch whose reply is outstanding
+     * @param since the time at which the transaction began, or was decided if the begin time is unknown; null if
+     *     neither is known
      */
     public record Owed(
             String transaction, String branch, @Nullable String since) {}

@@ -3,59 +3,62 @@ package io.assent.protocol.api;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** The stable problem types of the API: a client decides by them, never by the words beside them. */
+/**
+ * The stable problem types of the API. Clients should base their error handling on the type, never on the title or the
+ * detail message.
+ */
 public enum ProblemType {
-    /** Malformed JSON, an unknown or wrong field, a value over its limit. */
+    /** The request has malformed JSON, an unknown or invalid field, or a value that exceeds its limit. */
     INVALID_REQUEST("invalid-request", 400, "The request is not valid"),
-    /** Not an id of ours. */
+    /** The value is not a valid Assent transaction id. */
     MALFORMED_ID("malformed-id", 400, "Not a transaction id"),
-    /** Scheme, user info, fragment or host of an endpoint is refused. */
+    /** The scheme, user info, fragment or host of an endpoint URL is not allowed. */
     ENDPOINT_NOT_ALLOWED("endpoint-not-allowed", 400, "The endpoint is not allowed"),
     /** The secret is missing or wrong. */
     UNAUTHENTICATED("unauthenticated", 401, "Authentication is required"),
-    /** The caller is known and has no right to this. */
+    /** The caller is authenticated but lacks the required permission. */
     FORBIDDEN("forbidden", 403, "Not allowed"),
-    /** A well-formed id that its living leader never issued. */
+    /** The id is well formed, but the leader of its birth term is still active and never issued it. */
     NOT_FOUND("not-found", 404, "No such transaction"),
-    /** Commit without {@code branches}, and nothing enlisted. */
+    /** The commit request omits {@code branches}, and no branch is enlisted. */
     NO_BRANCHES("no-branches", 409, "Nothing is enlisted"),
-    /** Enlist after commit or abort was asked. */
+    /** A branch cannot be enlisted because commit or abort has already been requested. */
     NOT_ACTIVE("not-active", 409, "The transaction is not active"),
-    /** The same participant with another endpoint. */
+    /** The participant is already enlisted with a different endpoint or branch token. */
     BRANCH_CONFLICT("branch-conflict", 409, "The branch is enlisted otherwise"),
-    /** Commit repeated with another set after the decision. */
+    /** A commit request was retried after the decision with a different set of branches. */
     BRANCH_MISMATCH("branch-mismatch", 409, "Another set of branches was decided"),
-    /** The participant does not speak the transaction's protocol. */
+    /** The participant does not support the transaction's protocol. */
     UNSUPPORTED_PROTOCOL("unsupported-protocol", 409, "The participant does not speak the protocol"),
-    /** Commit asked, and the outcome is abort. */
+    /** Commit was requested, but the transaction has aborted. */
     TRANSACTION_ABORTED("transaction-aborted", 409, "The transaction aborted"),
-    /** Abort asked, and the outcome is commit. */
+    /** Abort was requested, but the transaction has committed. */
     ALREADY_COMMITTED("already-committed", 409, "The transaction committed"),
-    /** An operator resolves a branch that waits for nobody, or of an undecided transaction. */
+    /** An operator tried to resolve a branch that needs no resolution, or a branch of an undecided transaction. */
     NOTHING_TO_RESOLVE("nothing-to-resolve", 409, "Nothing waits for an operator"),
-    /** At or below the retention horizon, or of another incarnation. */
+    /** The transaction is at or below the retention horizon, or belongs to another incarnation. */
     EXPIRED("expired", 410, "The outcome is no longer known here"),
-    /** The body, or the count of branches, is over its limit. */
+    /** The request body or the number of branches exceeds its limit. */
     TOO_LARGE("too-large", 413, "The request is too large"),
-    /** The same idempotency key with another body. */
+    /** The idempotency key was already used with a different request body. */
     IDEMPOTENCY_CONFLICT("idempotency-conflict", 422, "The key was used for another request"),
-    /** A bounded queue is full; the same request may be repeated. */
+    /** A bounded queue is full. The request can be retried unchanged. */
     OVERLOADED("overloaded", 429, "Too much work is waiting"),
-    /** No leader is reachable; the same request may be repeated. */
+    /** No leader is reachable. The request can be retried unchanged. */
     NO_QUORUM("no-quorum", 503, "No leader is reachable"),
-    /** The node cannot serve this yet; the same request may be repeated. */
+    /** The node cannot serve the request yet. The request can be retried unchanged. */
     NOT_READY("not-ready", 503, "The node is not ready"),
-    /** At a participant: a branch was called without a transaction. */
+    /** Returned by a participant when a call that requires a transaction arrives without one. */
     TRANSACTION_REQUIRED("transaction-required", 428, "A transaction is required"),
-    /** At a participant: work for a branch that is already prepared. */
+    /** Returned by a participant when work arrives for a branch that is already prepared. */
     BRANCH_PREPARED("branch-prepared", 409, "The branch is prepared"),
-    /** At a participant: work for a transaction that is over, or at or below a horizon. */
+    /** Returned by a participant when work arrives for a transaction that has ended or is at or below a horizon. */
     TRANSACTION_OVER("transaction-over", 409, "The transaction is over"),
-    /** At a participant: another instance on the same database holds the branch. */
+    /** Returned by a participant when another instance that uses the same database holds the branch. */
     BRANCH_ELSEWHERE("branch-elsewhere", 409, "Another instance holds the branch"),
-    /** At a participant: the branch is at work and waits for the very call that wants to work in it. */
+    /** Returned by a participant when a call tries to work in a branch that is itself waiting for that call. */
     BRANCH_WAITING("branch-waiting", 409, "The branch waits for itself"),
-    /** At a participant: the live branch that the caller knows by its token is gone. */
+    /** Returned by a participant when the live branch identified by the caller's token no longer exists. */
     BRANCH_LOST("branch-lost", 409, "The branch is gone");
 
     private static final String PREFIX = "urn:assent:problem:";
@@ -70,22 +73,22 @@ public enum ProblemType {
         this.title = title;
     }
 
-    /** The value of {@code type}, {@code urn:assent:problem:<name>}. */
+    /** Returns the value of the {@code type} field, in the form {@code urn:assent:problem:<name>}. */
     public String urn() {
         return urn;
     }
 
-    /** The HTTP status that goes with it. */
+    /** Returns the HTTP status code for this problem type. */
     public int status() {
         return status;
     }
 
-    /** The value of {@code title}. */
+    /** Returns the value of the {@code title} field. */
     public String title() {
         return title;
     }
 
-    /** The type with this URN, or nothing when it is not one of ours. */
+    /** Returns the problem type with the given URN, or empty if Assent does not define it. */
     public static Optional<ProblemType> ofUrn(String urn) {
         return Arrays.stream(values()).filter(type -> type.urn.equals(urn)).findFirst();
     }

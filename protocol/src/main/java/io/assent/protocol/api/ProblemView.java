@@ -4,18 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error as {@code application/problem+json} (RFC 9457).
+ * An error response in the {@code application/problem+json} format (RFC 9457).
  *
- * @param type URN of a {@link ProblemType}, or {@code about:blank} for what the HTTP status alone tells
- * @param title the same for every problem of the type
- * @param status the HTTP status
- * @param detail what happened and what to do next
- * @param instance path of the request
- * @param transaction id of the transaction concerned; absent when there is none
- * @param reason why the transaction aborted; absent otherwise
- * @param errors the fields that are wrong; absent otherwise
- * @param current the decided transaction (branch-mismatch); absent otherwise
- * @param instanceUrl base URL of the instance that holds the branch (branch-elsewhere); absent otherwise
+ * @param type the URN of a {@link ProblemType}, or {@code about:blank} if the HTTP status fully describes the problem
+ * @param title a short summary that is the same for every problem of this type
+ * @param status the HTTP status code
+ * @param detail a description of what happened and what to do next
+ * @param instance the request path
+ * @param transaction the id of the affected transaction; absent if there is none
+ * @param reason the abort reason; present only if the transaction aborted
+ * @param errors the invalid request fields; absent if there are none
+ * @param current the decided transaction; present only for branch-mismatch
+ * @param instanceUrl the base URL of the instance that holds the branch; present only for branch-elsewhere
  */
 public record ProblemView(
         String type,
@@ -30,14 +30,14 @@ public record ProblemView(
         @Nullable String instanceUrl) {
 
     /**
-     * A field that is wrong.
+     * A validation error for one request field.
      *
-     * @param field its path in the request, as {@code branches[0].endpoint}
-     * @param message what is wrong with it
+     * @param field the path of the field in the request, for example {@code branches[0].endpoint}
+     * @param message the reason why the field is invalid
      */
     public record FieldError(String field, String message) {}
 
-    /** A problem without a type of Assent's: its status alone tells (RFC 9457 section 4.2.1). */
+    /** Creates an {@code about:blank} problem, which the HTTP status fully describes (RFC 9457 section 4.2.1). */
     public static ProblemView blank(int status, String title, String detail, @Nullable String instance) {
         return new ProblemView("about:blank", title, status, detail, instance, null, null, null, null, null);
     }

@@ -3,11 +3,11 @@ package io.assent.protocol.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a transaction aborted.
+ * The reason why a transaction aborted, as returned by the API.
  *
- * @param code name of an {@link io.assent.protocol.AbortReason.Code}
- * @param branch the participant that caused it; absent when it was none
- * @param message the participant's or the initiator's own words; absent when there are none
+ * @param code the name of an {@link io.assent.protocol.AbortReason.Code}
+ * @param branch the participant that caused the abort; absent if no participant did
+ * @param message the explanation supplied by the participant or the initiator; absent if there is none
  */
 public record ReasonView(
         String code, @Nullable String branch, @Nullable String message) {}

@@ -3,13 +3,15 @@ package io.assent.protocol.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Body of {@code POST /v1/transactions/{id}/resolution}; every field is required, but {@code by} where the caller
- * has a secret of its own.
+ * The request body of {@code POST /v1/transactions/{id}/resolution}, with which an operator resolves a branch manually.
+ * All fields are required, except that callers who authenticate with their own secret may omit {@code by}.
  *
- * @param branch participant id of the branch
- * @param outcome {@code COMMITTED} or {@code ABORTED}: what the operator has found, or made, the branch's data to be
- * @param by who the operator is; with a secret of his own, the name that goes with it
- * @param reason why, in the operator's words
+ * @param branch the participant id of the branch
+ * @param outcome {@code COMMITTED} or {@code ABORTED}: the actual state of the branch's data, as verified or
+ *     established by the operator
+ * @param by the operator's name; for callers who authenticate with their own secret, the name associated with that
+ *     secret
+ * @param reason the operator's explanation
  */
 public record ResolutionRequest(
         @Nullable String branch,

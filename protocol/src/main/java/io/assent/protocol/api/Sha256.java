@@ -4,11 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The digest by which secrets and requests are compared, and replicas placed. */
+/** Computes the SHA-256 digests that are used to compare secrets and requests and to place replicas. */
 public final class Sha256 {
     private Sha256() {}
 
-    /** Of a text in UTF-8. */
+    /** Returns the digest of the UTF-8 encoding of the text. */
     public static byte[] of(String text) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));

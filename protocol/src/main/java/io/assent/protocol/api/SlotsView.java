@@ -3,19 +3,20 @@ package io.assent.protocol.api;
 import java.util.List;
 
 /**
- * Answer of {@code GET /v1/cluster/slots}: which group begins the transactions of an idempotency key.
+ * The response body of {@code GET /v1/cluster/slots}: the table that maps the hash slot of an idempotency key to the
+ * group that begins its transaction.
  *
- * @param version grows with every change of the table
- * @param slots ranges in ascending order that cover 0 to 16,383 once
+ * @param version the table version, which increases with every change
+ * @param slots non-overlapping ranges in ascending order that together cover slots 0 to 16,383
  */
 public record SlotsView(long version, List<Range> slots) {
 
     /**
-     * A range of hash slots.
+     * A range of hash slots that is owned by one group.
      *
-     * @param from first slot
-     * @param to last slot, inclusive
-     * @param group the owning group
+     * @param from the first slot
+     * @param to the last slot, inclusive
+     * @param group the number of the owning group
      */
     public record Range(int from, int to, int group) {}
 }

@@ -5,25 +5,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction as the API shows it. What is not in the log is null after a change of leader.
+ * A transaction as returned by the API. Values that are not stored in the replicated log are null after a leader
+ * change.
  *
- * @param id the transaction id, 40 characters
- * @param protocol name of its {@link io.assent.protocol.Protocol}
- * @param state ACTIVE, PREPARING, PRE_COMMITTING, COMMITTING, ABORTING, COMMITTED, ABORTED; PENDING only while the
- *     asked node cannot tell
- * @param outcome COMMITTED, ABORTED, or null while it is not known
- * @param reason why it aborted; null when it did not, or the reason is no longer known
- * @param heuristics unilateral outcomes that participants reported, empty as a rule
- * @param deadline instant by which every vote must be there, or null
- * @param name what it does, for people, or null
- * @param labels its labels, or null when they are no longer known
- * @param initiator who began it, or null
- * @param branches its branches, sorted by participant; empty when there are none or they are not known
- * @param group its home group
- * @param term term of the leader that owns it
- * @param createdAt instant of its begin, or null
- * @param decidedAt instant at which its outcome became known here, or null
- * @param completedAt instant at which its last branch had acknowledged, or null
+ * @param id the 40-character transaction id
+ * @param protocol the name of the commit {@link io.assent.protocol.Protocol}
+ * @param state ACTIVE, PREPARING, PRE_COMMITTING, COMMITTING, ABORTING, COMMITTED or ABORTED; PENDING only while the
+ *     responding node cannot determine the state
+ * @param outcome COMMITTED or ABORTED; null while the outcome is unknown
+ * @param reason the abort reason; null if the transaction did not abort or the reason is no longer known
+ * @param heuristics the heuristic outcomes reported by participants; normally empty
+ * @param deadline the time by which all votes must arrive, or null
+ * @param name the human-readable name of the transaction, or null
+ * @param labels the transaction's labels, or null if they are no longer known
+ * @param initiator the name of the application that began the transaction, or null
+ * @param branches the branches, sorted by participant id; empty if there are none or they are unknown
+ * @param group the number of the transaction's home group
+ * @param term the term of the leader that owns the transaction
+ * @param createdAt the time at which the transaction began, or null
+ * @param decidedAt the time at which the outcome became known to this node, or null
+ * @param completedAt the time at which the last branch acknowledged the outcome, or null
  */
 public record TransactionView(
         String id,

@@ -4,11 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answer of {@code GET /v1/transactions}.
+ * The response body of {@code GET /v1/transactions}: one page of search results.
  *
- * @param transactions what was found, newest first
- * @param next the {@code cursor} that gives those that follow, or null when there are no more
- * @param missing the nodes that did not tell what they know; empty when the answer is complete
+ * @param transactions the matching transactions, newest first
+ * @param next the {@code cursor} value for the next page, or null if this is the last page
+ * @param missing the nodes that did not contribute their data; empty if the response is complete
  */
 public record TransactionsView(
         List<FoundTransactionView> transactions, @Nullable String next, List<MissingNodeView> missing) {}

@@ -1,4 +1,7 @@
-/** Requests and answers of the REST API, version 1: flat records whose component names are the JSON names. */
+/**
+ * Request and response bodies of version 1 of the REST API. They are plain records whose component names are the JSON
+ * field names.
+ */
 @NullMarked
 package io.assent.protocol.api;
 
