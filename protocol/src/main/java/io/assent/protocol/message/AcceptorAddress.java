@@ -6,23 +6,23 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wire form of an acceptor: its component names are the JSON names.
+ * The JSON representation of an acceptor. Component names are the JSON field names.
  *
- * @param id of the replica
- * @param incarnation of its storage, 16 hexadecimal digits
- * @param url base URL of its node
+ * @param id the replica id
+ * @param incarnation the incarnation of the acceptor's storage, as 16 hexadecimal digits
+ * @param url the base URL of the acceptor's node
  */
 public record AcceptorAddress(
         @Nullable String id,
         @Nullable String incarnation,
         @Nullable String url) {
 
-    /** The form of an acceptor. */
+    /** Creates the JSON representation of the given acceptor. */
     public static AcceptorAddress of(AcceptorList.Entry acceptor) {
         return new AcceptorAddress(acceptor.id().replica(), acceptor.id().incarnationText(), acceptor.url());
     }
 
-    /** The acceptor that this form holds, or nothing when it is malformed. */
+    /** Converts this address to an acceptor list entry. Returns empty if a field is missing or malformed. */
     public Optional<AcceptorList.Entry> toEntry() {
         if (id == null || incarnation == null || url == null) {
             return Optional.empty();

@@ -1,12 +1,12 @@
 package io.assent.protocol.message;
 
-/** What a participant answers to INQUIRE about its branch. */
+/** The state of a branch, as reported by its participant in reply to INQUIRE. */
 public enum BranchState {
     NOT_VOTED,
     PREPARED,
     PRE_COMMITTED,
     COMMITTED,
     ABORTED,
-    /** It cannot read its facts now. */
+    /** The participant cannot currently determine the state of the branch. */
     UNKNOWN
 }

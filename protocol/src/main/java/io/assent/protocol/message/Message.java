@@ -8,41 +8,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of a coordinator to one branch. It may arrive twice, late, or in another order than sent (rule P5); its
- * identity is transaction, branch, kind and term.
+ * A protocol message from a coordinator to one branch.
+ *
+ * <p>Messages may be duplicated, delayed or reordered (rule P5). A message is identified by its transaction, branch,
+ * type and term.
  */
 public sealed interface Message {
 
-    /** The transaction. */
     TransactionId transaction();
 
-    /** The branch: the participant id. */
+    /** Returns the id of the target branch, which is the participant id. */
     String branch();
 
-    /** The term of the leader that sends it. */
+    /** Returns the term of the leader that sent the message. */
     long term();
 
-    /** The members of the transaction, where the message names them; else empty. */
+    /** Returns the members of the transaction, or an empty list if this message does not carry them. */
     default List<Member> members() {
         return List.of();
     }
 
-    /** Whether this reply is the end of the matter, so that the message is not sent again. */
+    /** Returns whether the given reply completes this message, so that it need not be retried. */
     boolean isAnsweredBy(Reply reply);
 
-    /** The protocol that the transaction runs. */
+    /** Returns the transaction's commit protocol. */
     default Protocol protocol() {
         return transaction().protocol();
     }
 
     /**
-     * Asks for a vote.
+     * Requests the branch's vote.
      *
-     * @param members all members of the frozen set
-     * @param deadline until when a vote is waited for, in milliseconds of the sender's steady clock; never on the wire
-     * @param token the live branch that did the work, or null (rule L8)
-     * @param calls how many of its calls the initiator saw answered, or null (rule L8)
-     * @param acceptors to whom a vote YES is to be sent directly (PAXOS_COMMIT), the first ones first; else empty
+     * @param members the frozen member list
+     * @param deadline the time by which the vote is due, in milliseconds on the local clock; only the remaining time is
+     *     transmitted
+     * @param token the token of the live branch that did the work, or null (rule L8)
+     * @param calls the number of calls to the branch for which the initiator received a response, or null (rule L8)
+     * @param acceptors the acceptors to which the participant should send a YES vote directly, in order of preference;
+     *     empty unless the protocol is PAXOS_COMMIT
      */
     record Prepare(
             TransactionId transaction,
@@ -55,7 +58,7 @@ public sealed interface Message {
             List<AcceptorList.Entry> acceptors)
             implements Message {
 
-        /** A message of a protocol without acceptors. */
+        /** Creates a PREPARE message for a protocol without acceptors. */
         // Justification for ParameterNumber: these are the components of the record but for one.
         public Prepare(
                 TransactionId transaction,
@@ -74,7 +77,7 @@ public sealed interface Message {
         }
     }
 
-    /** Tells that the decision is commit, and not to show it yet (THREE_PHASE). */
+    /** Instructs the branch to persist that the decision is commit, without committing yet (THREE_PHASE). */
     record PreCommit(TransactionId transaction, String branch, long term, List<Member> members) implements Message {
         @Override
         public boolean isAnsweredBy(Reply reply) {
@@ -82,7 +85,7 @@ public sealed interface Message {
         }
     }
 
-    /** Tells that the transaction committed with these members; a branch that is not among them rolls back. */
+    /** Announces that the transaction committed with the given members. A branch that is not one of them rolls back. */
     record Commit(TransactionId transaction, String branch, long term, List<Member> members) implements Message {
         @Override
         public boolean isAnsweredBy(Reply reply) {
@@ -90,7 +93,7 @@ public sealed interface Message {
         }
     }
 
-    /** Asks the only branch to commit at once and to tell the outcome, of which it is the authority. */
+    /** Requests that the only branch commit in one phase and report the result, which is the transaction's outcome. */
     record CommitOnePhase(
             TransactionId transaction,
             String branch,
@@ -103,7 +106,7 @@ public sealed interface Message {
         }
     }
 
-    /** Tells that the transaction aborted. */
+    /** Announces that the transaction aborted. */
     record Abort(TransactionId transaction, String branch, long term) implements Message {
         @Override
         public boolean isAnsweredBy(Reply reply) {
@@ -114,10 +117,11 @@ public sealed interface Message {
     }
 
     /**
-     * Asks for the state of the branch.
+     * Queries the state of the branch.
      *
-     * @param fence commit nothing new after the answer; NOT_VOTED is not an answer then
-     * @param from the asking branch when a peer asks, null when the coordinator does
+     * @param fence whether a branch that has not voted must abort before it replies, so that it cannot commit later;
+     *     NOT_VOTED is then not a valid reply
+     * @param from the id of the querying branch if the sender is a peer, or null if it is a coordinator
      */
     record Inquire(
             TransactionId transaction,

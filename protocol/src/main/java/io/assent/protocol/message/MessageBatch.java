@@ -4,10 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wire form of one request to a participant's endpoint.
+ * The JSON body of a request to a participant's endpoint.
  *
- * @param messages at most 256 messages, of any transactions
- * @param horizons upper bounds of forgotten ids, one for each incarnation the sender speaks for, or null
+ * @param messages up to 256 messages, which may belong to different transactions
+ * @param horizons the upper bounds of forgotten transaction ids, one for each incarnation that the sender reports on,
+ *     or null
  */
 public record MessageBatch(
         @Nullable List<MessageForm> messages, @Nullable List<String> horizons) {}

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Wire form of a {@link Message}: its component names are the JSON names; absent fields are null. */
+/** The JSON representation of a {@link Message}. Component names are the JSON field names; absent fields are null. */
 public record MessageForm(
         @Nullable String transaction,
         @Nullable String branch,
@@ -25,9 +25,9 @@ public record MessageForm(
         @Nullable List<AcceptorAddress> acceptors) {
 
     /**
-     * The form of a message sent at {@code now}.
+     * Creates the JSON representation of a message that is about to be sent.
      *
-     * @param now milliseconds of the clock that gave the deadline of a PREPARE
+     * @param now the current time in milliseconds, on the same clock as the deadline of a PREPARE
      */
     public static MessageForm of(Message message, long now) {
         return switch (message) {
@@ -70,10 +70,11 @@ public record MessageForm(
     }
 
     /**
-     * The message that this form holds, or nothing when it is of an unknown type or lacks what its type needs: such a
-     * message gets no reply (rule P5).
+     * Converts this form to a message. Returns empty if the type is unknown or a required field is missing or invalid.
+     * Such a message receives no reply (rule P5).
      *
-     * @param now milliseconds of the receiver's steady clock, from which a timeout is counted
+     * @param now the current time in milliseconds of the receiver's monotonic clock, used to convert the timeout to a
+     *     deadline
      */
     public Optional<Message> toMessage(long now) {
         if (transaction == null || branch == null || type == null) {

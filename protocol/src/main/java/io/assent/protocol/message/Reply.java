@@ -7,20 +7,20 @@ import io.assent.protocol.Vote;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A participant's reply to one message; replies are matched by transaction and branch. */
+/** A participant's reply to a {@link Message}. Replies are matched to messages by transaction and branch. */
 public sealed interface Reply {
 
-    /** The transaction. */
     TransactionId transaction();
 
-    /** The branch: the participant id. */
+    /** Returns the id of the replying branch, which is the participant id. */
     String branch();
 
     /**
-     * The vote.
+     * Reports the branch's vote.
      *
-     * @param reason the participant's own words for a NO, or null
-     * @param direct whether the same vote is on its way to acceptors, which will report it (PAXOS_COMMIT)
+     * @param reason the participant's explanation of a NO vote, or null
+     * @param direct whether the participant also sent the vote directly to acceptors, which will report it to the
+     *     leader (PAXOS_COMMIT)
      */
     record Voted(
             TransactionId transaction,
@@ -29,19 +29,19 @@ public sealed interface Reply {
             @Nullable String reason,
             boolean direct) implements Reply {
 
-        /** A vote that is told here alone. */
+        /** Creates a vote that was not sent directly to acceptors. */
         public Voted(TransactionId transaction, String branch, Vote vote, @Nullable String reason) {
             this(transaction, branch, vote, reason, false);
         }
     }
 
-    /** The message was obeyed, durably. */
+    /** Confirms that the participant has carried out the message and that the effect is durable. */
     record Acknowledged(TransactionId transaction, String branch) implements Reply {}
 
     /**
-     * The outcome of a one-phase commit.
+     * Reports the outcome of a one-phase commit.
      *
-     * @param reason the participant's own words for ABORTED, or null
+     * @param reason the participant's explanation of an ABORTED outcome, or null
      */
     record OutcomeReported(
             TransactionId transaction,
@@ -49,23 +49,23 @@ public sealed interface Reply {
             Outcome outcome,
             @Nullable String reason) implements Reply {
 
-        /** An outcome without words. */
+        /** Creates a report without an explanation. */
         public OutcomeReported(TransactionId transaction, String branch, Outcome outcome) {
             this(transaction, branch, outcome, null);
         }
     }
 
     /**
-     * The state of the branch.
+     * Reports the state of the branch.
      *
-     * @param participants the members where the branch knows them, else empty
+     * @param participants the ids of the transaction's members, or an empty list if the branch does not know them
      */
     record StateReported(TransactionId transaction, String branch, BranchState state, List<String> participants)
             implements Reply {}
 
-    /** The branch ended without, or against, the decision. */
+    /** Reports that the branch completed without, or contrary to, the coordinator's decision. */
     record Heuristic(TransactionId transaction, String branch, HeuristicKind kind) implements Reply {}
 
-    /** The transaction is at or below a horizon, and the participant has forgotten it. */
+    /** Reports that the transaction is at or below a horizon and that the participant has forgotten it. */
     record Expired(TransactionId transaction, String branch) implements Reply {}
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Wire form of a {@link Reply}: its component names are the JSON names; absent fields are null. */
+/** The JSON representation of a {@link Reply}. Component names are the JSON field names; absent fields are null. */
 public record ReplyForm(
         @Nullable String transaction,
         @Nullable String branch,
@@ -21,7 +21,7 @@ public record ReplyForm(
         @Nullable List<ParticipantAddress> participants,
         @Nullable Boolean direct) {
 
-    /** The form of a reply. */
+    /** Creates the JSON representation of the given reply. */
     public static ReplyForm of(Reply reply) {
         String id = reply.transaction().toString();
         String by = reply.branch();
@@ -47,7 +47,7 @@ public record ReplyForm(
         };
     }
 
-    /** The reply that this form holds, or nothing when it is malformed or of an unknown type. */
+    /** Converts this form to a reply. Returns empty if the form is malformed or its type is unknown. */
     public Optional<Reply> toReply() {
         if (transaction == null || branch == null || type == null) {
             return Optional.empty();

@@ -4,15 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wire form of what an acceptor says of votes, in the order asked. Its component names are the JSON names.
+ * The JSON body of an acceptor's response to a {@link VotesForm}, with one item per vote in request order. Component
+ * names are the JSON field names.
  */
 public record VotesAnswerForm(@Nullable List<Item> replies) {
 
     /**
-     * About one vote.
+     * The acceptor's result for one vote.
      *
-     * @param accepted whether it is accepted, durably
-     * @param promised the ballot that stands in the way, where one does; else null
+     * @param accepted whether the acceptor has durably accepted the vote
+     * @param promised the promised ballot that prevented acceptance, or null if there is none
      */
     public record Item(
             @Nullable String transaction,

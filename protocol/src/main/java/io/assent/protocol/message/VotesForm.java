@@ -4,11 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wire form of votes on their way to one acceptor: {@code POST {url}/v1/acceptor/votes}. A vote there is a YES at ballot
- * 0; a NO goes to the leader only (Q5). Its component names are the JSON names.
+ * The JSON body of {@code POST {url}/v1/acceptor/votes}, which delivers votes to one acceptor. Component names are the
+ * JSON field names.
  *
- * @param acceptor id of the replica that is meant
- * @param incarnation of its storage, 16 hexadecimal digits
+ * <p>Every vote in this request is a YES at ballot 0. NO votes are sent only to the leader (Q5).
+ *
+ * @param acceptor the replica id of the target acceptor
+ * @param incarnation the incarnation of the acceptor's storage, as 16 hexadecimal digits
  */
 public record VotesForm(
         @Nullable String acceptor,
@@ -16,9 +18,9 @@ public record VotesForm(
         @Nullable List<Item> votes) {
 
     /**
-     * One vote.
+     * The YES vote of one branch.
      *
-     * @param participants J as PREPARE named it, with endpoints
+     * @param participants the transaction's members and their endpoints, as listed in the PREPARE message
      */
     public record Item(
             @Nullable String transaction,

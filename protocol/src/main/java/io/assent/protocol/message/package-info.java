@@ -1,4 +1,4 @@
-/** What coordinator and participant say to each other, and the flat wire forms of it. */
+/** The messages and replies exchanged between coordinators and participants, and their JSON representations. */
 @NullMarked
 package io.assent.protocol.message;
 
