@@ -8,29 +8,31 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acceptors of the transactions born in each term, as the log fixes them once for the term, before the first of
- * them is born (Q2). A term without a list has no transaction of PAXOS_COMMIT. One thread writes, any may read.
+ * Maps each term to the acceptors of the PAXOS_COMMIT transactions that began in that term.
+ *
+ * <p>The log fixes a term's list once, before the first such transaction begins (Q2). A term without a list therefore
+ * has no PAXOS_COMMIT transactions. This class supports a single writer and any number of concurrent readers.
  */
 public final class AcceptorLists {
 
     private final ConcurrentNavigableMap<Long, AcceptorList> byTerm = new ConcurrentSkipListMap<>();
 
-    /** The acceptors of what was born in this term, or null when the log names none. */
+    /** Returns the acceptors for the given birth term, or null if the log has no list for it. */
     public @Nullable AcceptorList of(long term) {
         return byTerm.get(term);
     }
 
-    /** All lists that may still be needed, by term; a live view. */
+    /** Returns a live view of the lists that may still be needed, keyed by term. */
     public SortedMap<Long, AcceptorList> all() {
         return Collections.unmodifiableSortedMap(byTerm);
     }
 
-    /** The first list of a term stands. */
+    /** Stores the list for a term, unless the term already has one. */
     void put(long term, AcceptorList acceptors) {
         byTerm.putIfAbsent(term, acceptors);
     }
 
-    /** Drops the lists of terms in which everything born is forgotten; the last one stays, to be compared with. */
+    /** Removes the lists of terms whose transactions are all forgotten. The latest list is kept for comparison. */
     void forget(Horizon horizon) {
         if (!byTerm.isEmpty()) {
             byTerm.headMap(Math.min(horizon.term(), byTerm.lastKey())).clear();

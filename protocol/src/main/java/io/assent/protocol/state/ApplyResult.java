@@ -3,36 +3,45 @@ package io.assent.protocol.state;
 import io.assent.protocol.TransactionId;
 
 /**
- * What stands after a record was applied (rule G5). Only {@link Known#ABORTED} and {@link Known#DEAD} mean "aborted";
- * none means "try to abort".
+ * The result of applying a log record, which describes the state that holds afterwards (rule G5).
+ *
+ * <p>Only {@link Known#ABORTED} and {@link Known#DEAD} mean that the transaction aborted. No result is a request to
+ * attempt an abort.
  */
 public sealed interface ApplyResult {
 
-    /** Facts without a detail. */
+    /** The results that carry no additional data. */
     enum Known implements ApplyResult {
-        /** The record took effect, and is not a decision. */
+        /** The record took effect and is not a decision. */
         APPLIED,
-        /** The transaction is committed, by this record or an earlier one. */
+        /** The transaction was committed by this record or an earlier one. */
         COMMITTED,
-        /** The transaction is aborted, by this record or an earlier one. */
+        /** The transaction was aborted by this record or an earlier one. */
         ABORTED,
-        /** The outcome is left to the only member, by this record or an earlier one. */
+        /** The decision was delegated to the only member by this record or an earlier one. */
         ONE_PHASE,
-        /** At or below the horizon, or of another incarnation: nothing is known here. */
+        /** The transaction is at or below the horizon, or belongs to another incarnation. Its outcome is unknown. */
         EXPIRED,
-        /** Absent, and no record of it can apply any more: its birth term is over. */
+        /**
+         * The transaction is not in the log, and no record for it can apply any more because its birth term has ended.
+         */
         DEAD,
-        /** The key's slot belongs to another group; the transaction that was to have it is aborted. */
+        /**
+         * The slot of the idempotency key belongs to another group. The transaction that requested the key is aborted.
+         */
         SLOT_ELSEWHERE
     }
 
-    /** A record stands, undecided, and another term owns it: who asked says nothing to anyone about it. */
+    /**
+     * Another term owns the transaction, so the record had no effect. The leader that wrote the record has been deposed
+     * and must not report anything about the transaction.
+     */
     record OwnedBy(long term) implements ApplyResult {}
 
     /**
-     * The idempotency key belongs to another transaction; the one that was to have it is aborted.
+     * The idempotency key belongs to another transaction. The transaction that requested the key is aborted.
      *
-     * @param sameDigest whether that one was begun by the same body
+     * @param sameDigest whether the other transaction was begun with the same request body
      */
     record KeyOf(TransactionId transaction, boolean sameDigest) implements ApplyResult {}
 }

@@ -1,9 +1,9 @@
 package io.assent.protocol.state;
 
 /**
- * What had been born at a time.
+ * Records the most recently begun transaction at a point in time, so that any leader can estimate transaction ages.
  *
- * @param at milliseconds since 1970, of the leader's clock
- * @param born the latest birth then
+ * @param at the time in epoch milliseconds, according to the leader's clock
+ * @param born the birth of the latest transaction at that time
  */
 public record BirthMark(long at, Horizon born) {}

@@ -3,21 +3,21 @@ package io.assent.protocol.state;
 import io.assent.protocol.TransactionId;
 
 /**
- * An incarnation that ended when the group was founded anew from a backup (rule D4). What the backup held of it is still
- * known; of everything else nothing may be concluded.
+ * An incarnation that ended when the group was restored from a backup (rule D4). The transactions in the backup remain
+ * known. Nothing may be concluded about the incarnation's other transactions.
  *
- * @param founded how it was founded
- * @param lastTerm the term of the last entry in the backup. What it has begun in later terms may have the term and number
- *     of a transaction of the next incarnation
+ * @param founded the record that created the incarnation
+ * @param lastTerm the term of the last entry in the backup; a transaction that this incarnation began in a later term
+ *     may have the same term and sequence number as a transaction of the next incarnation
  */
 public record EarlierIncarnation(LogRecord.Founded founded, long lastTerm) {
 
-    /** Whether the id names it; the group is the same. */
+    /** Returns whether the id belongs to this incarnation. The caller must check the group. */
     boolean named(TransactionId id) {
         return id.incarnation() == founded.incarnation();
     }
 
-    /** Whether the backup may hold something of the transaction. */
+    /** Returns whether the backup may contain a record of the transaction. */
     boolean mayHold(TransactionId id) {
         return named(id) && id.birthTerm() <= lastTerm;
     }

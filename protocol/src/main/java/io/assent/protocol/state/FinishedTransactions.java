@@ -14,12 +14,14 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outcomes of finished transactions, four bytes each: two bits of outcome and the number of an interned list of
- * members. One thread writes, any thread reads.
+ * A compact store for the outcomes of finished transactions.
+ *
+ * <p>Each transaction occupies one four-byte cell, with two bits for the outcome and 30 bits for the number of an
+ * interned member list. This class supports a single writer and any number of concurrent readers.
  */
 final class FinishedTransactions {
 
-    /** How many lists of members can be told apart: a cell has 30 bits for the number of one. */
+    /** The maximum number of distinct member lists, limited by the 30 bits that a cell has for the list number. */
     static final int MAX_LISTS = (1 << 30) - 1;
 
     private static final int SEGMENT_BITS = 10;
@@ -36,12 +38,12 @@ final class FinishedTransactions {
         this(0);
     }
 
-    /** One that has given its lists the numbers up to this one before. */
+    /** Creates a store that continues numbering member lists after {@code lastNumber}. */
     FinishedTransactions(int lastNumber) {
         this.lastNumber = lastNumber;
     }
 
-    /** A use-counted list of members. */
+    /** The number and reference count of an interned member list. */
     private static final class Interned {
         private final int number;
         private long uses;
@@ -51,17 +53,17 @@ final class FinishedTransactions {
         }
     }
 
-    /** Receives every finished transaction, in the order of birth. */
+    /** A callback that receives each finished transaction in birth order. */
     interface Visitor {
         void visit(Horizon birth, Outcome outcome, List<MemberVote> members);
     }
 
-    /** How many outcomes are held. */
+    /** Returns the number of stored outcomes. */
     long size() {
         return size;
     }
 
-    /** What is known of the transaction born then, or null. */
+    /** Returns the outcome and members stored for the birth of the given id, or null if there are none. */
     TransactionStatus.@Nullable Finished get(TransactionId id) {
         return get(Horizon.of(id));
     }
@@ -76,11 +78,12 @@ final class FinishedTransactions {
             return null;
         }
         List<MemberVote> members = memberLists.get(cell >>> 2);
-        // Forgotten between the two reads: the horizon, which the caller reads next, stands above it by now.
+        // The list is null if the transaction was forgotten between the two reads. The caller reads the horizon next
+        // and finds that it covers the transaction.
         return members == null ? null : new TransactionStatus.Finished(Outcome.ofCode(cell & 3), members);
     }
 
-    /** Keeps an outcome; one that is there already stays. */
+    /** Stores an outcome, unless the transaction already has one. */
     void put(Horizon birth, Outcome outcome, List<MemberVote> members) {
         AtomicIntegerArray segment =
                 segments.computeIfAbsent(segmentOf(birth), any -> new AtomicIntegerArray(SEGMENT_SIZE));
@@ -90,7 +93,7 @@ final class FinishedTransactions {
         }
     }
 
-    /** Drops every outcome at or below the horizon. */
+    /** Removes all outcomes at or below the horizon. */
     void forget(Horizon horizon) {
         long last = segmentOf(horizon);
         for (Map.Entry<Long, AtomicIntegerArray> entry :
@@ -105,7 +108,6 @@ final class FinishedTransactions {
         }
     }
 
-    /** Drops everything. */
     void clear() {
         segments.clear();
         memberLists.clear();
@@ -132,7 +134,10 @@ final class FinishedTransactions {
         }
     }
 
-    /** The different lists of members, in the order of their first use by {@link #forEach}, which shows these very objects. */
+    /**
+     * Returns the distinct member lists in the order in which {@link #forEach} first visits them. {@code forEach}
+     * passes the same list instances, so they can be compared by identity.
+     */
     List<List<MemberVote>> memberLists() {
         Set<Integer> seen = new LinkedHashSet<>();
         int last = 0;
@@ -165,7 +170,7 @@ final class FinishedTransactions {
         }
     }
 
-    // One thread writes: the increment needs no atomicity, only visibility.
+    // There is only one writer, so updates need visibility but not atomicity.
     private void setSize(long newSize) {
         size = newSize;
     }
@@ -182,7 +187,7 @@ final class FinishedTransactions {
         return list.number;
     }
 
-    /** Numbers are used again only after all others: a reader may still hold an old cell. */
+    /** Returns the next free list number. Reuse is delayed until wraparound, as a reader may still hold an old cell. */
     private int nextNumber() {
         do {
             lastNumber = lastNumber % MAX_LISTS + 1;

@@ -18,16 +18,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is true of the transactions of one group: the state that every replica computes from the log by
- * {@link #apply}, live and in replay (rules G1 to G5). It knows no clock and no chance.
+ * The replicated state machine that tracks the transactions of one Raft group.
  *
- * <p>One thread applies; any thread may {@link #read}. Readers rely on the order of writes: an outcome is written
- * before the open record goes, the horizon before outcomes are deleted, and the last term after everything of the
- * entry is visible.
+ * <p>Every replica derives the same state from the log by calling {@link #apply}, both in normal operation and during
+ * replay (rules G1 to G5). Applying a record is deterministic: it uses no clock and no randomness.
+ *
+ * <p>A single thread applies records, and any thread may call {@link #read}. Readers depend on this order of writes:
+ *
+ * <ul>
+ *   <li>An outcome is stored before the open transaction is removed.
+ *   <li>The horizon advances before outcomes are deleted.
+ *   <li>The last term is updated after all other effects of the entry are visible.
+ * </ul>
  */
 public class GroupState {
 
-    /** How many marks of the age of births are kept; with one a minute a little more than a day. */
+    /** The maximum number of birth marks retained. At one mark per minute, they cover about 34 hours. */
     static final int MAX_MARKS = 2_048;
 
     private final int group;
@@ -41,88 +47,87 @@ public class GroupState {
     private volatile long lastTerm;
 
     /**
-     * A transaction that was begun under an idempotency key.
+     * A transaction that was begun with an idempotency key.
      *
-     * @param digest digest of the body of the begin
+     * @param digest the digest of the begin request's body
      */
     public record KeyedBegin(TransactionId transaction, String digest) {}
 
     /**
-     * An empty state.
+     * Creates an empty state.
      *
-     * @param group the group's number, 0 to 65,535
+     * @param group the group number, 0 to 65,535
      */
     public GroupState(int group) {
         this.group = group;
     }
 
-    /** The group's number. */
     public int group() {
         return group;
     }
 
-    /** How the group was founded, or null before the first entry. */
+    /** Returns the record that created the current incarnation, or null if it has not been applied yet. */
     public LogRecord.@Nullable Founded founded() {
         return founded;
     }
 
-    /** The term of the last applied entry, 0 before the first. */
+    /** Returns the term of the last applied entry, or 0 if no entry has been applied. */
     public long lastTerm() {
         return lastTerm;
     }
 
-    /** Everything born at or before it is forgotten. */
+    /** Returns the horizon. All transactions born at or before it have been forgotten. */
     public Horizon horizon() {
         return horizon;
     }
 
-    /** The transactions that are not finished, oldest first; a live view. */
+    /** Returns a live view of the unfinished transactions, oldest first. */
     public Collection<OpenTransaction> open() {
         return transactions.open();
     }
 
-    /** The open transaction with this id, or null. */
+    /** Returns the open transaction with the given id, or null if there is none. */
     public @Nullable OpenTransaction open(TransactionId id) {
         return transactions.open(id);
     }
 
-    /** How many outcomes of finished transactions are held. */
+    /** Returns the number of finished transactions whose outcome is retained. */
     public long finishedCount() {
         return transactions.finished().size();
     }
 
-    /** The transaction that was begun under this idempotency key, or null. */
+    /** Returns the transaction that was begun with the given idempotency key, or null if there is none. */
     public @Nullable KeyedBegin begunUnder(String key) {
         return transactions.keys().get(key);
     }
 
-    /** Ids of all replicas that are known to have had data of the group. */
+    /** Returns the ids of all replicas that are known to have stored data for this group. */
     public SortedSet<String> holders() {
         return Collections.unmodifiableSortedSet(holders);
     }
 
-    /** Who the acceptors of a term's transactions are. */
+    /** Returns the acceptor lists by birth term. */
     public AcceptorLists acceptors() {
         return acceptors;
     }
 
-    /** What had been born when, oldest first; a copy. */
+    /** Returns a copy of the birth marks, oldest first. */
     public List<BirthMark> marks() {
         return List.copyOf(marks);
     }
 
-    /** The key of this incarnation, or null before the group was founded. */
+    /** Returns the key of the current incarnation, or null if the group has not been initialized. */
     public @Nullable IncarnationKey incarnationKey() {
         LogRecord.Founded standing = founded;
         return standing == null ? null : standing.key();
     }
 
-    /** The incarnations before this one of which a backup was kept, oldest first. */
+    /** Returns the earlier incarnations that were restored from backups, oldest first. */
     public List<EarlierIncarnation> earlier() {
         return earlier;
     }
 
-    /** The key under which the ids of its incarnation are issued, or null when that incarnation is not known here. */
+    /** Returns the key of the incarnation that the id belongs to, or null if that incarnation is unknown. */
     public @Nullable IncarnationKey keyOf(TransactionId id) {
         if (isOfThisIncarnation(id)) {
             return incarnationKey();
@@ -134,18 +139,18 @@ public class GroupState {
                 .orElse(null);
     }
 
-    /** Whether the id is of this group and of the incarnation that stands. */
+    /** Returns whether the id belongs to this group and to its current incarnation. */
     public boolean isOfThisIncarnation(TransactionId id) {
         LogRecord.Founded standing = founded;
         return standing != null && id.group() == group && id.incarnation() == standing.incarnation();
     }
 
-    /** What this replica knows of a transaction; may be called by any thread, and needs no leader. */
+    /** Returns the status of a transaction on this replica. Can be called from any thread and requires no leader. */
     public TransactionStatus read(TransactionId id) {
         long term = lastTerm;
         LogRecord.Founded before = founded;
         if (before == null) {
-            // Not even the incarnation is known here yet, and without it no term proves anything.
+            // The incarnation is not known yet, and a term proves nothing without it. Report term 0.
             return new TransactionStatus.Absent(0, false);
         }
         boolean present = isOfThisIncarnation(id);
@@ -153,9 +158,11 @@ public class GroupState {
             return new TransactionStatus.Expired();
         }
         TransactionStatus standing = lookUp(id, term);
-        // A founding drops what it replaces: who looked meanwhile may have missed it.
+        // A new incarnation clears the previous state, so a concurrent lookup may have missed the transaction. Read the
+        // incarnation again after the lookup.
         VarHandle.acquireFence();
-        // What a backup does not hold may have committed after it (D4): no term proves anything of it.
+        // A transaction that is missing from a backup may have committed after the backup was taken (D4), so its
+        // absence proves nothing, whatever the term.
         boolean proven = present || !(standing instanceof TransactionStatus.Absent);
         return proven && before.equals(founded) ? standing : new TransactionStatus.Expired();
     }
@@ -165,8 +172,10 @@ public class GroupState {
     }
 
     /**
-     * Looks in the order that the writer relies on. The fences keep it: a map that does not find a key has read plain
-     * fields only, and neither compiler nor processor need keep plain reads before a later volatile one.
+     * Looks up a transaction in the order that matches the writer's order of updates.
+     *
+     * <p>The fences enforce that order. An unsuccessful map lookup reads only plain fields, and both the compiler and
+     * the processor may move plain reads past a later volatile read.
      */
     private TransactionStatus lookUp(TransactionId id, long term) {
         OpenTransaction transaction = open(id);
@@ -185,19 +194,21 @@ public class GroupState {
                 : new TransactionStatus.Absent(term, !listed && term > id.birthTerm());
     }
 
-    /** Notes that an entry of this term, which carries no record, was applied. */
+    /** Advances the last applied term. Call it directly for an entry that contains no records. */
     public void advance(long entryTerm) {
         lastTerm = Math.max(lastTerm, entryTerm);
     }
 
     /**
-     * Applies the records of one entry. They apply only in the term of the leader that wrote them: what lands in a later
-     * one, because it was handed over late, may contradict what the leader of that term has asked for since, and the
-     * fence of rule G1 cannot tell (its owner is the same).
+     * Applies the records of one log entry.
+     *
+     * <p>The records take effect only if the entry has the term of the leader that wrote them. A record that was
+     * submitted late and appended in a later term may contradict what the leader of that term has done since. The fence
+     * of rule G1 cannot detect this, because the entry has the owner's term.
      *
      * @param author the term of the leader that wrote the records
-     * @param entryTerm the term of the entry that carries them
-     * @return what stands now, in the order of the records
+     * @param entryTerm the term of the entry that contains the records
+     * @return the result for each record, in the same order
      */
     public List<ApplyResult> apply(List<LogRecord> records, long author, long entryTerm) {
         List<ApplyResult> facts = new ArrayList<>(records.size());
@@ -209,10 +220,10 @@ public class GroupState {
     }
 
     /**
-     * Applies one record; the only way in which the state changes.
+     * Applies one record. This is the only way in which a record changes the state.
      *
-     * @param entryTerm the term of the entry that carries it
-     * @return what stands now; a record that may not apply changes nothing
+     * @param entryTerm the term of the entry that contains the record
+     * @return the state that holds afterwards; a record that is not allowed to apply has no effect
      */
     public ApplyResult apply(LogRecord record, long entryTerm) {
         ApplyResult result = switch (record) {
@@ -247,12 +258,16 @@ public class GroupState {
     }
 
     /**
-     * Makes the state of a backup that of a group founded anew (rule D4), before anybody reads it or applies to it. What
-     * has an outcome keeps it, and what waits for its only member goes on waiting. What was undecided may have been
-     * decided after the backup, so nothing is known of it any more.
+     * Converts the state loaded from a backup into the initial state of a new incarnation (rule D4). Must be called
+     * before the state is read or any record is applied.
      *
-     * @param next its incarnation sorts after the one that stands, so that ids go on sorting by birth
-     * @throws IllegalArgumentException when it does not, or does not replace that one
+     * <p>Decided transactions keep their outcome, and one-phase transactions continue to wait for their only member.
+     * Undecided transactions are dropped, because they may have been decided after the backup was taken.
+     *
+     * @param next the record for the new incarnation, which must sort after the current one so that ids remain in birth
+     *     order
+     * @throws IllegalArgumentException if {@code next} does not replace the current incarnation or does not sort after
+     *     it
      */
     public void foundAnew(LogRecord.Founded next) {
         LogRecord.Founded standing = founded;
@@ -279,7 +294,8 @@ public class GroupState {
 
     private ApplyResult forget(LogRecord.Forgotten record) {
         Horizon next = record.horizon();
-        // The leader proposes only what is finished (I13); an entry of an old leader must not undo that.
+        // A leader proposes a horizon only over finished transactions (I13). Check again here, so that a late entry
+        // from an earlier leader cannot violate that.
         boolean unfinished = open().stream().limit(1).anyMatch(oldest -> next.covers(oldest.id()));
         if (next.compareTo(horizon) > 0 && !unfinished) {
             horizon = next;
@@ -294,17 +310,17 @@ public class GroupState {
         return Known.APPLIED;
     }
 
-    /** For {@link GroupStateCodec}. */
+    /** Exposes the finished transactions to {@link GroupStateCodec}. */
     FinishedTransactions finished() {
         return transactions.finished();
     }
 
-    /** For {@link GroupStateCodec}. */
+    /** Exposes the idempotency keys to {@link GroupStateCodec}. */
     NavigableMap<String, KeyedBegin> keys() {
         return transactions.keys().all();
     }
 
-    /** For {@link GroupStateCodec}: fills an empty state. */
+    /** Populates an empty state from a snapshot that {@link GroupStateCodec} has read. */
     void restore(GroupStateCodec.Restored restored) {
         founded = restored.founded();
         earlier = restored.earlier();

@@ -18,26 +18,28 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The binary form of a {@link GroupState}: the content of a snapshot. Equal states have equal bytes, on every replica.
- * The writer must be the thread that applies, or hold it still.
+ * Writes and reads the binary snapshot of a {@link GroupState}.
+ *
+ * <p>Equal states produce identical bytes on every replica. A snapshot must be written by the thread that applies
+ * records, or while that thread is paused.
  */
 public final class GroupStateCodec {
 
-    /** The first format did not tell who has had data. */
+    /** The original format, which does not list the replicas that have stored data. */
     private static final int WITHOUT_HOLDERS = 1;
 
-    /** What is written of a group that was never founded anew from a backup, so that older versions read it. */
+    /** The format written for a group that was never restored from a backup, so that older versions can read it. */
     private static final int WITHOUT_EARLIER = 2;
 
-    /** The newest format. */
+    /** The latest format, which adds the earlier incarnations. */
     private static final int FORMAT = 3;
 
     private GroupStateCodec() {}
 
     /**
-     * Writes a snapshot.
+     * Writes a snapshot of the given state.
      *
-     * @throws IOException when {@code out} fails
+     * @throws IOException if writing to {@code out} fails
      */
     public static void write(GroupState state, DataOutput out) throws IOException {
         List<EarlierIncarnation> earlier = state.earlier();
@@ -70,8 +72,8 @@ public final class GroupStateCodec {
     /**
      * Reads a snapshot into a new state.
      *
-     * @throws IOException when {@code in} fails or is cut short
-     * @throws IllegalArgumentException when it is of an unknown format
+     * @throws IOException if reading from {@code in} fails or the snapshot is truncated
+     * @throws IllegalArgumentException if the snapshot format is unknown
      */
     public static GroupState read(DataInput in) throws IOException {
         int format = in.readUnsignedByte();
@@ -104,11 +106,11 @@ public final class GroupStateCodec {
     }
 
     private static LogRecord.Founded readFounded(DataInput in) throws IOException {
-        in.readUnsignedByte(); // The kind of the record.
+        in.readUnsignedByte(); // Skip the record type.
         return LogRecordCodec.readFounded(in);
     }
 
-    /** The parts of a snapshot, but for the finished transactions. */
+    /** The contents of a snapshot, except for the finished transactions. */
     record Restored(
             LogRecord.@Nullable Founded founded,
             List<EarlierIncarnation> earlier,
@@ -176,7 +178,7 @@ public final class GroupStateCodec {
         RecordFields.writeAll(
                 out, lists, (to, list) -> RecordFields.writeAll(to, list, GroupStateCodec::writeMemberVote));
         out.writeLong(finished.size());
-        // In blocks: there are millions, and the group applies nothing meanwhile.
+        // Write in blocks: there may be millions of outcomes, and the group cannot apply records in the meantime.
         ByteBuffer block = ByteBuffer.allocate(3 * Integer.BYTES * Math.clamp(finished.size(), 1, 4_096));
         try {
             finished.forEach((birth, outcome, members) -> {

@@ -3,10 +3,10 @@ package io.assent.protocol.state;
 import io.assent.protocol.HeuristicKind;
 
 /**
- * An outcome that a participant reported against, or without, the decision.
+ * A participant's report that its branch completed without, or contrary to, the coordinator's decision.
  *
  * @param participant the participant id
- * @param kind what it did
- * @param resolved whether an operator settled it; an unresolved one keeps the transaction from being forgotten
+ * @param kind how the branch completed
+ * @param resolved whether an operator has resolved it; the transaction cannot be forgotten until then
  */
 public record HeuristicOutcome(String participant, HeuristicKind kind, boolean resolved) {}

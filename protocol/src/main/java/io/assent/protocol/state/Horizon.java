@@ -3,23 +3,25 @@ package io.assent.protocol.state;
 import io.assent.protocol.TransactionId;
 
 /**
- * A point in the order of births of one group: a term and a sequence number in it. As the horizon of a group:
- * everything born at or before it is forgotten.
+ * A position in the birth order of a group's transactions, consisting of a term and a sequence number.
  *
- * @param term 0 to 2^32 - 1
- * @param sequence 0 to 2^32 - 1
+ * <p>It is used both for the birth of one transaction and for a group's retention horizon. All transactions born at or
+ * before the retention horizon have been forgotten.
+ *
+ * @param term the birth term, 0 to 2^32 - 1
+ * @param sequence the sequence number within the term, 0 to 2^32 - 1; a larger value stands for the end of the term
  */
 public record Horizon(long term, long sequence) implements Comparable<Horizon> {
 
-    /** Before every birth: terms begin at 1. */
+    /** The position before every transaction, since terms start at 1. */
     public static final Horizon NONE = new Horizon(0, 0);
 
-    /** The point at which a transaction was born. */
+    /** Returns the position at which the transaction was born. */
     public static Horizon of(TransactionId id) {
         return new Horizon(id.birthTerm(), id.sequence());
     }
 
-    /** Whether the transaction was born at or before this point. */
+    /** Returns whether the transaction was born at or before this position. */
     public boolean covers(TransactionId id) {
         return of(id).compareTo(this) <= 0;
     }

@@ -10,24 +10,27 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** Which transaction was begun under which idempotency key (rule D2). One thread writes, any thread reads. */
+/**
+ * Maps idempotency keys to the transactions that were begun with them (rule D2). This class supports a single writer
+ * and any number of concurrent readers.
+ */
 final class KeyedBegins {
 
     private final ConcurrentNavigableMap<String, KeyedBegin> begins = new ConcurrentSkipListMap<>();
     private final NavigableMap<TransactionId, String> keyOf = new TreeMap<>();
 
-    /** The transaction that has the key, or null. */
+    /** Returns the transaction that holds the key, or null if the key is unused. */
     @Nullable
     KeyedBegin get(String key) {
         return begins.get(key);
     }
 
-    /** All of them; a live view. */
+    /** Returns a live view of all keys and their transactions. */
     NavigableMap<String, KeyedBegin> all() {
         return Collections.unmodifiableNavigableMap(begins);
     }
 
-    /** Why the transaction may not have the key; null when it may, or has it. */
+    /** Returns the reason why the transaction cannot take the key, or null if it can or already holds it. */
     @Nullable
     ApplyResult refusal(String key, KeyedBegin begin, LogRecord.@Nullable Founded founded) {
         KeyedBegin holder = begins.get(key);
@@ -48,7 +51,7 @@ final class KeyedBegins {
         keyOf.put(begin.transaction(), key);
     }
 
-    /** Drops the keys of transactions at or below the horizon. */
+    /** Removes the keys of transactions at or below the horizon. */
     void forget(Horizon horizon) {
         while (!keyOf.isEmpty() && horizon.covers(keyOf.firstKey())) {
             begins.remove(keyOf.pollFirstEntry().getValue());

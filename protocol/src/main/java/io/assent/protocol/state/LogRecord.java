@@ -11,21 +11,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group's log holds. Records are idempotent by transaction (G3); whether one applies is decided by
- * {@link GroupState#apply} alone, from the term of the entry that carries it. Times are milliseconds since 1970 of the
- * leader that wrote the record; they inform, and decide nothing.
+ * A record in the replicated log of a group.
+ *
+ * <p>Applying a record twice has no further effect (G3). Only {@link GroupState#apply} decides whether a record takes
+ * effect, based on the term of the entry that contains it. Timestamps are epoch milliseconds from the clock of the
+ * leader that wrote the record, and never affect whether a record applies.
  */
 public sealed interface LogRecord {
 
-    /** A record of one transaction. */
+    /** A record that belongs to one transaction. */
     sealed interface OfTransaction extends LogRecord {
-        /** The transaction. */
         TransactionId transaction();
 
         /**
-         * Whether nobody waits until it is applied, so that it may wait a moment itself and share the entry of a record that
-         * somebody waits for. When the leader is lost meanwhile, what was being prepared aborts, and a commit that all have
-         * acknowledged is told once more.
+         * Returns whether this record may be delayed briefly so that it can share a log entry with a more urgent
+         * record. This is the case if no request waits for it to be applied.
+         *
+         * <p>If the leader fails during the delay, a transaction that was preparing aborts, and a fully acknowledged
+         * commit is sent again.
          */
         default boolean mayWait() {
             return this instanceof Acknowledged
@@ -33,8 +36,8 @@ public sealed interface LogRecord {
         }
 
         /**
-         * Whether it means anything for a transaction of this protocol: what acceptors decide, the log only keeps, and
-         * nobody else's outcome is learned from them (Q7).
+         * Returns whether this record is meaningful for a transaction that uses the given protocol. When acceptors
+         * decide, the log only records their choice; otherwise the outcome is never learned from acceptors (Q7).
          */
         default boolean concerns(Protocol protocol) {
             boolean ofAcceptors = protocol.asksAcceptors();
@@ -54,12 +57,13 @@ public sealed interface LogRecord {
     }
 
     /**
-     * The group was created, or restored from a backup.
+     * Starts a new incarnation of the group, when the group is created or restored from a backup.
      *
-     * @param incarnation 64 secure random bits, never 0
-     * @param key the secret under which ids of this incarnation are coded
-     * @param replaces the incarnation that this one follows, 0 for a new group; the record applies only if it stands
-     * @param slots the hash slots of keys that the group owns
+     * @param incarnation 64 bits from a secure random source, never 0
+     * @param key the secret that authenticates the transaction ids of this incarnation
+     * @param replaces the previous incarnation, or 0 for a new group; the record applies only if this is the current
+     *     incarnation
+     * @param slots the hash slots of the idempotency keys that the group owns
      */
     record Founded(long incarnation, IncarnationKey key, long replaces, List<SlotRange> slots) implements LogRecord {
         public Founded {
@@ -68,11 +72,11 @@ public sealed interface LogRecord {
     }
 
     /**
-     * The intent log: a transaction exists, and perhaps its frozen members.
+     * The intent record, which registers an undecided transaction and, once they are frozen, its members.
      *
-     * @param members the frozen set, or null while it is not frozen
-     * @param key idempotency key of its begin, or null
-     * @param digest digest of the body of a keyed begin, as text, or null
+     * @param members the frozen member list, or null if it is not frozen yet
+     * @param key the idempotency key of the begin request, or null
+     * @param digest the digest of the begin request's body in text form, or null if there is no key
      */
     record Enrolled(
             TransactionId transaction,
@@ -83,29 +87,30 @@ public sealed interface LogRecord {
             @Nullable String digest)
             implements OfTransaction {}
 
-    /** The commit point: applied, the transaction is committed with these members and their votes. */
+    /** The commit point. Once this record is applied, the transaction is committed with the given members and votes. */
     record Decided(TransactionId transaction, List<Member> members, long decidedAt) implements OfTransaction {
         public Decided {
             members = List.copyOf(members);
         }
     }
 
-    /** A dispatched transaction aborts. */
+    /** Aborts a transaction for which an earlier record was submitted to the log. */
     record Aborted(TransactionId transaction) implements OfTransaction {}
 
-    /** A new leader takes over an enrolled transaction. */
+    /** Transfers the ownership of an enrolled transaction to a new leader. */
     record Adopted(TransactionId transaction) implements OfTransaction {}
 
-    /** The outcome is left to the only member. */
+    /** Delegates the decision to the transaction's only member. */
     record OnePhase(TransactionId transaction, Member member, long createdAt, long deadline) implements OfTransaction {}
 
-    /** What the only member said. */
+    /** Records the outcome that the only member of a one-phase commit reported. */
     record OnePhaseResult(TransactionId transaction, Outcome outcome, long decidedAt) implements OfTransaction {}
 
     /**
-     * The outcome that the acceptors of a PAXOS_COMMIT transaction chose; the log keeps it, and decides nothing (Q7).
+     * Records the outcome that the acceptors of a PAXOS_COMMIT transaction chose. The record itself decides nothing
+     * (Q7).
      *
-     * @param members J with its votes; empty for an abort of which no list is known
+     * @param members the members (J) and their votes; may be empty for an aborted transaction
      */
     record Learned(TransactionId transaction, List<Member> members, Outcome outcome, long decidedAt)
             implements OfTransaction {
@@ -114,29 +119,29 @@ public sealed interface LogRecord {
         }
     }
 
-    /** These participants acknowledged the commit, durably on their side. */
+    /** Records that the given participants have durably committed and acknowledged it. */
     record Acknowledged(TransactionId transaction, List<String> participants) implements OfTransaction {
         public Acknowledged {
             participants = List.copyOf(participants);
         }
     }
 
-    /** A participant reported an outcome of its own. */
+    /** Records that a participant reported a heuristic outcome. */
     record HeuristicReported(TransactionId transaction, String participant, HeuristicKind kind)
             implements OfTransaction {}
 
-    /** An operator settled what a participant reported. */
+    /** Records that an operator resolved a participant's heuristic outcome. */
     record HeuristicResolved(TransactionId transaction, String participant, String operator) implements OfTransaction {}
 
     /**
-     * The acceptors of every PAXOS_COMMIT transaction that is born in the term of the entry: written once, before the
-     * first of them begins (Q2).
+     * Fixes the acceptors for all PAXOS_COMMIT transactions that begin in the term of this record's entry. It is
+     * written once per term, before the first such transaction begins (Q2).
      */
     record Acceptors(AcceptorList acceptors) implements LogRecord {}
 
     /**
-     * These replicas have acknowledged entries of the group. Whoever comes under one of their names without data has
-     * lost them, and may have forgotten a vote.
+     * Records that the given replicas have acknowledged entries of this group. If one of them later joins without data,
+     * it has lost its storage and may have forgotten a vote.
      */
     record Holders(List<String> replicas) implements LogRecord {
         public Holders {
@@ -145,10 +150,11 @@ public sealed interface LogRecord {
     }
 
     /**
-     * Everything born at or below the horizon is finished and forgotten.
+     * Advances the horizon. All transactions born at or before it are finished and are removed from the state.
      *
-     * @param horizon the new horizon; a lower one than the standing changes nothing
-     * @param mark what was born when this record was written, so that a later leader knows the age of what it finds
+     * @param horizon the new horizon; ignored unless it is above the current one
+     * @param mark the latest birth when this record was written, from which a later leader can tell the age of
+     *     transactions
      */
     record Forgotten(Horizon horizon, BirthMark mark) implements LogRecord {}
 }

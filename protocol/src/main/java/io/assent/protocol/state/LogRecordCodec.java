@@ -19,28 +19,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The binary form of a batch of records, which is the content of one log entry: a format byte, a count, then each
- * record behind the byte of its kind. Kinds and field orders are part of the log format: they are never reused.
+ * Encodes and decodes the batch of {@link LogRecord} values that makes up one log entry.
+ *
+ * <p>An entry consists of a format byte, a record count, and the records, each prefixed with a type byte. Type codes
+ * and field order are part of the persistent format and must never be changed or reused.
  */
 public final class LogRecordCodec {
 
-    /** The format that is written; every format up to it is read. */
+    /** The format version that is written, and the only one that can be read. */
     private static final int FORMAT = 1;
 
     private static final int ABSENT = -1;
 
     private LogRecordCodec() {}
 
-    /** The bytes of a batch. */
+    /** Encodes a batch of records. */
     public static byte[] encode(List<? extends LogRecord> batch) {
         return RecordFields.encode(FORMAT, batch, LogRecordCodec::write);
     }
 
     /**
-     * The batch that these bytes hold.
+     * Decodes a batch of records.
      *
-     * @throws UncheckedIOException when they are cut short
-     * @throws IllegalArgumentException when they are of an unknown format or kind
+     * @throws UncheckedIOException if the input is truncated
+     * @throws IllegalArgumentException if the format or a record type is unknown, or the record count is invalid
      */
     public static List<LogRecord> decode(byte[] bytes) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));

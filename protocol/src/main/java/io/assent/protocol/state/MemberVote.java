@@ -5,21 +5,21 @@ import io.assent.protocol.Vote;
 import java.util.List;
 
 /**
- * What stays known of a member when its transaction is finished.
+ * The part of a member that is retained after its transaction has finished.
  *
  * @param participant the participant id
- * @param vote YES: it committed; READ_ONLY: it left before
+ * @param vote YES if the branch committed, or READ_ONLY if it ended with its vote
  */
 public record MemberVote(String participant, Vote vote) {
 
-    /** The members with the votes of their decision; one without a vote counts as YES (one-phase commit). */
+    /** Extracts the votes of a decision's members. A member without a vote (one-phase commit) counts as YES. */
     public static List<MemberVote> of(List<Member> members) {
         return members.stream()
                 .map(m -> new MemberVote(m.participant(), m.vote() == null ? Vote.YES : m.vote()))
                 .toList();
     }
 
-    /** Whether the participant is among those that voted YES. */
+    /** Returns whether the participant is among the members and voted YES. */
     static boolean committed(List<MemberVote> members, String participant) {
         return members.stream().anyMatch(m -> m.participant().equals(participant) && m.vote() == Vote.YES);
     }

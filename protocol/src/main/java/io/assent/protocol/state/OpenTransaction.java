@@ -10,16 +10,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction of which the log holds something and which is not finished.
+ * The replicated state of a transaction that has records in the log and is not finished yet.
  *
- * @param phase how far the log knows it
- * @param owner the term whose leader may still decide it
- * @param members the frozen set, or null while it is not known; with votes once it is committed
- * @param createdAt milliseconds since 1970, or 0 when the log does not tell
- * @param deadline milliseconds since 1970, or 0 when the log does not tell
- * @param decidedAt milliseconds since 1970, or 0 while undecided
- * @param acknowledged participants that acknowledged the commit
- * @param heuristics what participants reported of their own
+ * @param phase the transaction's progress according to the log
+ * @param owner the term whose leader is allowed to decide the transaction
+ * @param members the frozen member list, or null if it is unknown; includes the votes once the transaction is committed
+ * @param createdAt the begin time in epoch milliseconds, or 0 if the log does not contain it
+ * @param deadline the deadline in epoch milliseconds, or 0 if the log does not contain it
+ * @param decidedAt the decision time in epoch milliseconds, or 0 while undecided
+ * @param acknowledged the participants that have acknowledged the commit
+ * @param heuristics the heuristic outcomes that participants have reported
  */
 public record OpenTransaction(
         TransactionId id,
@@ -32,15 +32,15 @@ public record OpenTransaction(
         List<String> acknowledged,
         List<HeuristicOutcome> heuristics) {
 
-    /** How far the log knows a transaction. */
+    /** The progress of a transaction according to the log. */
     public enum Phase {
-        /** It exists; undecided. */
+        /** The transaction is registered but undecided. */
         ENROLLED(0),
-        /** Its only member was told to commit; that member knows the outcome. */
+        /** The decision is delegated to the only member, which alone knows the outcome. */
         ONE_PHASE(1),
-        /** Committed; not every YES voter has acknowledged, or a heuristic outcome is unresolved. */
+        /** The transaction is committed, but a YES voter has not acknowledged or a heuristic outcome is unresolved. */
         COMMITTED(2),
-        /** Aborted, with an unresolved heuristic outcome. */
+        /** The transaction is aborted and has an unresolved heuristic outcome. */
         ABORTED(3);
 
         private final int code;
@@ -49,7 +49,7 @@ public record OpenTransaction(
             this.code = code;
         }
 
-        /** The stable number that snapshots carry. */
+        /** Returns the stable code that represents this phase in snapshots. */
         public int code() {
             return code;
         }
@@ -72,18 +72,19 @@ public record OpenTransaction(
     }
 
     /**
-     * A transaction of which the log knows no more than that it exists.
+     * Creates an enrolled transaction whose members are not known yet.
      *
-     * @param owner the term of the leader that told
+     * @param owner the term of the leader that wrote the record
      */
     static OpenTransaction begun(TransactionId id, long owner, long createdAt, long deadline) {
         return new OpenTransaction(id, Phase.ENROLLED, owner, null, createdAt, deadline, 0, List.of(), List.of());
     }
 
     /**
-     * A finished transaction as an open one; an absent one was answered ABORT, or it would have a record.
+     * Reopens a finished transaction so that a heuristic outcome can be attached to it. A transaction without a stored
+     * outcome is reopened as aborted, because a committed one would have a record.
      *
-     * @param owner the term of the leader that writes about it
+     * @param owner the term of the leader that wrote the record
      */
     static OpenTransaction reopened(TransactionId id, long owner, TransactionStatus.@Nullable Finished outcome) {
         OpenTransaction fresh = begun(id, owner, 0, 0);
@@ -97,12 +98,12 @@ public record OpenTransaction(
                 .withAcknowledged(members.stream().map(Member::participant).toList());
     }
 
-    /** Whether the outcome stands. */
+    /** Returns whether the outcome is decided. */
     public boolean isTerminal() {
         return phase == Phase.COMMITTED || phase == Phase.ABORTED;
     }
 
-    /** What the log answers to a record that changes nothing of it (G5). */
+    /** Returns the result of applying a record that leaves this transaction unchanged (G5). */
     public ApplyResult standing() {
         return switch (phase) {
             case COMMITTED -> Known.COMMITTED;
@@ -112,7 +113,7 @@ public record OpenTransaction(
         };
     }
 
-    /** The members that voted YES and did not acknowledge yet, of a committed transaction. */
+    /** Returns the YES voters that have not acknowledged the commit. Empty unless the transaction is committed. */
     public List<Member> owing() {
         if (phase != Phase.COMMITTED || members == null) {
             return List.of();
@@ -123,11 +124,13 @@ public record OpenTransaction(
     }
 
     /**
-     * Until when a leader that takes it over waits for its decision. The deadline is what another clock said; were that
-     * one hours ahead, whoever holds locks for the transaction would wait for hours. It never had longer than from its
-     * begin to its deadline, by one and the same clock, and gets no longer than that from now on.
+     * Returns the deadline that a leader should use when it adopts this transaction.
      *
-     * @param now what the clock of that leader shows
+     * <p>The stored deadline comes from another node's clock. If that clock was hours ahead, participants would hold
+     * their locks for hours. The remaining time is therefore capped at the original timeout, which is reliable because
+     * the begin time and the deadline come from the same clock.
+     *
+     * @param now the current time on the adopting leader's clock
      */
     public long deadlineAt(long now) {
         return deadline == 0 ? now : Math.min(deadline, now + (deadline - createdAt));

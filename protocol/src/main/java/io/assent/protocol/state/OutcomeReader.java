@@ -9,45 +9,52 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers what came of a transaction, by rules U1 to U5: "unknown means aborted" exactly where it is proven. Needs no
- * leader, no lease and no loop; any thread may ask at any replica, however stale.
+ * Determines the outcome of a transaction according to rules U1 to U5.
+ *
+ * <p>An unknown transaction is presumed aborted only when it provably can never commit. A read needs no leader, no
+ * lease and no event loop: it is safe on any thread and on any replica, however stale.
  */
 public final class OutcomeReader {
 
     private OutcomeReader() {}
 
     /**
-     * The transactions that the leader of one term holds in memory. A leader that loses its term replaces the whole
-     * object and never empties it, so that readers of the old one do not take "moved away" for "absent".
+     * A view of the transactions that the leader of one term holds in memory.
+     *
+     * <p>A leader that loses its term must replace the table and never clear it. Otherwise a concurrent reader could
+     * mistake a removed transaction for one that was aborted.
      */
     public interface BirthTable {
-        /** The term whose leader it belongs to. */
+        /** Returns the term of the leader that owns this table. */
         long term();
 
-        /** The greatest sequence number issued in that term, -1 before the first; raised after the table holds it. */
+        /**
+         * Returns the highest sequence number issued in this term, or -1 if none has been issued. The value increases
+         * only after the transaction has been added to the table.
+         */
         long issuedSequence();
 
-        /** Whether anything of the transaction is in it. */
+        /** Returns whether the table has an entry for the transaction. */
         boolean contains(TransactionId id);
     }
 
-    /** What may be answered. */
+    /** The possible results of an outcome query. */
     public enum Status {
         COMMITTED,
         ABORTED,
-        /** Not decided, or not known here. */
+        /** The transaction is undecided, or this replica does not know its outcome yet. */
         PENDING,
-        /** Forgotten, or of another incarnation: nothing may be concluded. */
+        /** The transaction was forgotten or belongs to another incarnation. Nothing may be concluded about it. */
         EXPIRED,
-        /** The living leader of its term never issued it. */
+        /** The leader of the id's birth term is still active and never issued the id. */
         NEVER_ISSUED
     }
 
     /**
-     * An answer.
+     * The result of an outcome query.
      *
-     * @param reason why it aborted, where that is known from its absence; else null
-     * @param members the members of a committed transaction with their votes; else empty
+     * @param reason the abort reason if the abort was inferred from the transaction's absence, otherwise null
+     * @param members the members and their votes if the transaction committed, otherwise empty
      */
     public record Answer(Status status, @Nullable AbortReason reason, List<MemberVote> members) {
 
@@ -60,8 +67,8 @@ public final class OutcomeReader {
         }
 
         /**
-         * What one branch is to do: it commits only if it voted YES and is a member of the committed decision (L2);
-         * one that nobody issued may still be told so later, and waits.
+         * Returns the outcome for one branch. A branch commits only if it voted YES and is a member of the commit
+         * decision (L2). An id that was never issued is reported as PENDING, because the leader may still issue it.
          */
         public Status forBranch(String participant) {
             return switch (status) {
@@ -71,7 +78,9 @@ public final class OutcomeReader {
             };
         }
 
-        /** Whether it has committed with other participants than an initiator names, if that names any. */
+        /**
+         * Returns whether the transaction committed with other participants than those listed. False for a null list.
+         */
         public boolean committedOthersThan(@Nullable List<CommitMember> named) {
             return status == Status.COMMITTED
                     && named != null
@@ -84,13 +93,13 @@ public final class OutcomeReader {
     }
 
     /**
-     * Reads the outcome.
+     * Determines the outcome of a transaction.
      *
-     * @param state a replica's applied state
-     * @param table the table of the leader on this node that was not replaced yet, or null when there is none
+     * @param state the applied state of a replica
+     * @param table the table of this node's leader if it has not been replaced yet, or null if there is none
      */
     public static Answer read(GroupState state, @Nullable BirthTable table, TransactionId id) {
-        // The table first, then the state: a transaction moves from the one to the other (U2).
+        // Read the table before the state, because a transaction moves from the table to the state (U2).
         boolean birthLeader = table != null && table.term() == id.birthTerm() && state.isOfThisIncarnation(id);
         boolean issued = birthLeader && table != null && id.sequence() <= table.issuedSequence();
         boolean inTable = birthLeader && table != null && table.contains(id);

@@ -11,22 +11,25 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** How stands, in the records of the log, of snapshots and of acceptors, what all of them hold: a part of their formats. */
+/**
+ * Encodes the field types that log records, snapshots and acceptor records have in common. These encodings are part of
+ * all three persistent formats.
+ */
 public final class RecordFields {
 
     private RecordFields() {}
 
-    /** Writes one value. */
+    /** Writes a value of type {@code T}. */
     public interface Writer<T> {
         void write(DataOutput out, T value) throws IOException;
     }
 
-    /** Reads one value. */
+    /** Reads a value of type {@code T}. */
     public interface Reader<T> {
         T read(DataInput in) throws IOException;
     }
 
-    /** The bytes of a batch of records: the format, their number, then each record. */
+    /** Encodes a batch as a format byte, a record count, and the records. */
     public static <T> byte[] encode(int format, List<? extends T> batch, Writer<T> writer) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 192 * batch.size());
         DataOutputStream out = new DataOutputStream(bytes);
@@ -39,7 +42,7 @@ public final class RecordFields {
         }
     }
 
-    /** Writes how many there are, then each of them. */
+    /** Writes the size of the collection, followed by its elements. */
     public static <T> void writeAll(DataOutput out, Collection<? extends T> all, Writer<T> writer) throws IOException {
         out.writeInt(all.size());
         for (T one : all) {
@@ -47,7 +50,7 @@ public final class RecordFields {
         }
     }
 
-    /** Reads what {@link #writeAll} wrote. */
+    /** Reads a list that was written by {@link #writeAll}. */
     public static <T> List<T> readAll(DataInput in, Reader<T> reader) throws IOException {
         return readAll(in, in.readInt(), reader);
     }
@@ -60,25 +63,23 @@ public final class RecordFields {
         return all;
     }
 
-    /** Writes the bytes of an id. */
+    /** Writes the binary form of a transaction id. */
     public static void writeId(DataOutput out, TransactionId id) throws IOException {
         out.write(id.toByteArray());
     }
 
-    /** Reads an id. */
     public static TransactionId readId(DataInput in) throws IOException {
         byte[] bytes = new byte[TransactionId.LENGTH];
         in.readFully(bytes);
         return TransactionId.ofBytes(bytes);
     }
 
-    /** Writes a horizon. */
+    /** Writes a horizon as its term, followed by its sequence number. */
     public static void writeHorizon(DataOutput out, Horizon horizon) throws IOException {
         out.writeLong(horizon.term());
         out.writeLong(horizon.sequence());
     }
 
-    /** Reads a horizon. */
     public static Horizon readHorizon(DataInput in) throws IOException {
         return new Horizon(in.readLong(), in.readLong());
     }

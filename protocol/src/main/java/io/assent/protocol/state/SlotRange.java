@@ -3,14 +3,14 @@ package io.assent.protocol.state;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A range of hash slots.
+ * A contiguous range of the hash slots by which idempotency keys are assigned to groups.
  *
- * @param from first slot, 0 to 16,383
- * @param to last slot, inclusive, not below {@code from}
+ * @param from the first slot, 0 to 16,383
+ * @param to the last slot, inclusive; not less than {@code from}
  */
 public record SlotRange(int from, int to) {
 
-    /** How many slots there are in all. */
+    /** The total number of slots. */
     public static final int SLOTS = 16_384;
 
     public SlotRange {
@@ -19,12 +19,11 @@ public record SlotRange(int from, int to) {
         }
     }
 
-    /** Whether the slot lies in the range. */
     public boolean contains(int slot) {
         return from <= slot && slot <= to;
     }
 
-    /** The slot of an idempotency key: CRC-16/XMODEM of its UTF-8 bytes, modulo {@value #SLOTS}. */
+    /** Returns the slot of an idempotency key: the CRC-16/XMODEM of its UTF-8 bytes, modulo {@value #SLOTS}. */
     public static int slotOf(String key) {
         int crc = 0;
         for (byte b : key.getBytes(StandardCharsets.UTF_8)) {

@@ -3,23 +3,24 @@ package io.assent.protocol.state;
 import io.assent.protocol.Outcome;
 import java.util.List;
 
-/** What a replica's applied state says of a transaction. */
+/** The status of a transaction in the applied state of one replica. */
 public sealed interface TransactionStatus {
 
-    /** The log holds something of it, and it is not finished. */
+    /** The transaction has records in the log and is not finished. */
     record Open(OpenTransaction transaction) implements TransactionStatus {}
 
-    /** It is finished, with this outcome; members are empty for an aborted one. */
+    /** The transaction is finished. The member list is empty if it aborted. */
     record Finished(Outcome outcome, List<MemberVote> members) implements TransactionStatus {}
 
     /**
-     * Nothing is known of it.
+     * The replica has no record of the transaction.
      *
-     * @param lastTerm the term of the last applied entry, read before anything else
-     * @param neverBorn whether its birth term is over, and had no acceptors that it would need
+     * @param lastTerm the term of the last applied entry, read before the lookup
+     * @param neverBorn whether the id is for a PAXOS_COMMIT transaction whose birth term ended without an acceptor
+     *     list, which proves that the transaction never began
      */
     record Absent(long lastTerm, boolean neverBorn) implements TransactionStatus {}
 
-    /** It is at or below the horizon, or of another incarnation: nothing may be concluded. */
+    /** The transaction is at or below the horizon, or belongs to another incarnation. Nothing may be concluded. */
     record Expired() implements TransactionStatus {}
 }

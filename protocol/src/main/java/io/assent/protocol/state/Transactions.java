@@ -15,8 +15,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of a group that are not forgotten, and what a record of the log does to one of them. One thread applies,
- * any thread reads: an outcome is written before the open record goes.
+ * Holds the open and finished transactions of a group until they are forgotten, and applies log records to them.
+ *
+ * <p>A single thread applies records, and any thread may read. An outcome is always stored before the open transaction
+ * is removed, so a reader never misses both.
  */
 final class Transactions {
 
@@ -24,7 +26,7 @@ final class Transactions {
     private final FinishedTransactions finished = new FinishedTransactions();
     private final KeyedBegins keys = new KeyedBegins();
 
-    /** Those that are not finished, oldest first; a live view. */
+    /** Returns a live view of the unfinished transactions, oldest first. */
     Collection<OpenTransaction> open() {
         return Collections.unmodifiableCollection(open.values());
     }
@@ -34,27 +36,28 @@ final class Transactions {
         return open.get(id);
     }
 
-    /** The outcomes of the others. */
     FinishedTransactions finished() {
         return finished;
     }
 
-    /** The idempotency keys under which they were begun. */
+    /** Returns the idempotency keys of the retained transactions. */
     KeyedBegins keys() {
         return keys;
     }
 
-    /** Puts one back that a snapshot holds. */
+    /** Adds an open transaction that was read from a snapshot. */
     void restore(OpenTransaction transaction) {
         open.put(transaction.id(), transaction);
     }
 
-    /** Whether anything is known of it. */
+    /** Returns whether the transaction is present, either open or finished. */
     boolean holds(TransactionId id) {
         return open.containsKey(id) || finished.get(id) != null;
     }
 
-    /** Drops those whose outcome only an entry that is not here can tell. */
+    /**
+     * Removes the undecided transactions after a restore, since their outcome may be in entries that the backup lacks.
+     */
     void dropUndecided() {
         open.values().removeIf(transaction -> transaction.phase() == Phase.ENROLLED);
     }
@@ -71,10 +74,11 @@ final class Transactions {
     }
 
     /**
-     * Applies a record of a transaction of this incarnation that is not forgotten.
+     * Applies a record for a transaction that is above the horizon and belongs to the current incarnation or was
+     * restored from a backup.
      *
-     * @param founded how the group was founded
-     * @return what stands now
+     * @param founded the record that created the current incarnation, which lists the group's slots
+     * @return the state that holds afterwards
      */
     ApplyResult apply(LogRecord.OfTransaction record, long entryTerm, LogRecord.@Nullable Founded founded) {
         TransactionId id = record.transaction();
@@ -97,9 +101,10 @@ final class Transactions {
     }
 
     /**
-     * Keeps an outcome that acceptors chose, whoever's leader learned it.
+     * Stores the outcome that the acceptors chose, regardless of which leader learned it.
      *
-     * @throws IllegalStateException when another outcome stands: agreement is lost, and the group must stop (Q3)
+     * @throws IllegalStateException if a different outcome is already stored; agreement has been violated and the group
+     *     must stop (Q3)
      */
     private ApplyResult learn(LogRecord.Learned record, long entryTerm) {
         TransactionId id = record.transaction();
@@ -119,7 +124,10 @@ final class Transactions {
         return result;
     }
 
-    /** The fence of rule G1: null when a record of the owner may apply, else what stands. */
+    /**
+     * Enforces rule G1. Returns null if the transaction is undecided and the entry has the owner's term, so that the
+     * record may apply. Otherwise returns the transaction's current state.
+     */
     private @Nullable ApplyResult fence(TransactionId id, long entryTerm) {
         OpenTransaction standing = open.get(id);
         boolean decided = standing == null ? finished.get(id) != null : standing.phase() != Phase.ENROLLED;
@@ -127,7 +135,7 @@ final class Transactions {
         return !decided && entryTerm == owner ? null : standing(id, standing, entryTerm);
     }
 
-    /** What stands of a transaction, told to a record of this term (G5). */
+    /** Returns the transaction's current state as the result for a record of the given term (G5). */
     private ApplyResult standing(TransactionId id, @Nullable OpenTransaction standing, long entryTerm) {
         if (standing != null) {
             return standing.standing();
@@ -146,8 +154,8 @@ final class Transactions {
         ApplyResult refused = record.key() == null ? null : keys.refusal(record.key(), begin, founded);
         if (refused != null && (fenced == null || fenced == Known.ABORTED)) {
             if (fenced == null) {
-                // It was never told to anyone. Without an outcome a copy of this record would open it, and no leader
-                // would have it, as soon as the key is free (L7, G3).
+                // No client has seen this id. Store an abort: otherwise a duplicate of this record could open the
+                // transaction once the key is free, and no leader would be tracking it (L7, G3).
                 settle(openOrNew(id, entryTerm).withPhase(Phase.ABORTED, null, 0));
             }
             return refused;
@@ -239,10 +247,11 @@ final class Transactions {
     private ApplyResult heuristic(TransactionId id, HeuristicOutcome heuristic, long entryTerm) {
         OpenTransaction standing = open.get(id);
         if (standing == null && id.protocol().asksAcceptors() && finished.get(id) == null) {
-            return standing(id, null, entryTerm); // What its acceptors chose is not known here yet.
+            return standing(id, null, entryTerm); // The acceptors' choice has not been learned yet.
         }
         if (standing == null) {
-            // Its outcome also stays among the finished: a reader that missed the open record must find it there.
+            // The outcome also stays in the finished store, where a reader that missed the open transaction must find
+            // it.
             standing = OpenTransaction.reopened(id, entryTerm, finished.get(id));
         }
         boolean known = standing.heuristics().stream()
@@ -276,7 +285,10 @@ final class Transactions {
         return standing != null ? standing : OpenTransaction.begun(id, entryTerm, createdAt, deadline);
     }
 
-    /** Keeps a terminal transaction open while something is owed; else only its outcome, written first. */
+    /**
+     * Keeps a decided transaction open while acknowledgements or resolutions are outstanding. Otherwise stores its
+     * outcome and then removes it from the open transactions, in that order.
+     */
     private void settle(OpenTransaction transaction) {
         if (!transaction.isFinished()) {
             open.put(transaction.id(), transaction);

@@ -1,4 +1,7 @@
-/** The replicated state of one Raft group: the records of its log, what they do, and what may be answered from it. */
+/**
+ * The replicated state machine of one Raft group: its log records, their effects, and the outcome queries that a
+ * replica can serve.
+ */
 @NullMarked
 package io.assent.protocol.state;
 
