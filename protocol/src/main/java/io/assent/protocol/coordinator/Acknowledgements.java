@@ -8,15 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has confirmed what after the decision.
+ * Tracks the acknowledgements and heuristic outcomes that participants report after the decision.
  *
- * @param acknowledged participants that answered COMMIT or ABORT
- * @param heuristics what participants did of their own
- * @param heuristicsLogged how many of these stand in the log
+ * @param acknowledged the participants that have replied to COMMIT or ABORT, or for which an operator has done so
+ * @param heuristics the heuristic outcomes that have been reported
+ * @param heuristicsLogged the number of heuristic outcomes that have been applied to the log
  */
 public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome> heuristics, int heuristicsLogged) {
 
-    /** Nobody has confirmed anything. */
+    /** The initial value, with no acknowledgements and no heuristic outcomes. */
     public static final Acknowledgements NONE = new Acknowledgements(List.of(), List.of(), 0);
 
     public Acknowledgements {
@@ -24,32 +24,32 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
         heuristics = List.copyOf(heuristics);
     }
 
-    /** What an earlier leader has left in the log. */
+    /** Restores the progress that an earlier leader recorded in the log. */
     public static Acknowledgements of(OpenTransaction found) {
         return new Acknowledgements(
                 found.acknowledged(), found.heuristics(), found.heuristics().size());
     }
 
-    /** Whether every heuristic outcome stands in the log. */
+    /** Returns whether all heuristic outcomes have been applied to the log. */
     public boolean isLogged() {
         return heuristicsLogged >= heuristics.size();
     }
 
-    /** The same, and this participant has acknowledged. */
+    /** Returns a copy that includes the participant's acknowledgement. */
     public Acknowledgements withAcknowledged(String participant) {
         List<String> all = new ArrayList<>(acknowledged);
         all.add(participant);
         return new Acknowledgements(all, heuristics, heuristicsLogged);
     }
 
-    /** The same, and this was reported. */
+    /** Returns a copy that includes the heuristic outcome. */
     public Acknowledgements withHeuristic(HeuristicOutcome heuristic) {
         List<HeuristicOutcome> all = new ArrayList<>(heuristics);
         all.add(heuristic);
         return new Acknowledgements(acknowledged, all, heuristicsLogged);
     }
 
-    /** What this participant reported of its own, or null. */
+    /** Returns the heuristic outcome that the participant reported, or null if there is none. */
     @Nullable
     HeuristicOutcome heuristic(String participant) {
         return heuristics.stream()
@@ -58,7 +58,7 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
                 .orElse(null);
     }
 
-    /** The same after this record was applied, by which an operator may have settled a heuristic outcome. */
+    /** Returns the progress after the record was applied. Only the resolution of a heuristic outcome changes it. */
     public Acknowledgements after(LogRecord.OfTransaction record) {
         if (!(record instanceof LogRecord.HeuristicResolved r)) {
             return this;
@@ -72,12 +72,15 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
         return new Acknowledgements(acknowledged, all, heuristicsLogged);
     }
 
-    /** Whether this record names everybody who has acknowledged, and not only one for whom an operator did. */
+    /**
+     * Returns whether the record contains all acknowledgements received so far, as opposed to a single one that an
+     * operator supplied.
+     */
     public boolean isAllIn(LogRecord.OfTransaction record) {
         return record instanceof LogRecord.Acknowledged r && r.participants().containsAll(acknowledged);
     }
 
-    /** The same, and one more of the heuristic outcomes stands in the log. */
+    /** Returns a copy in which one more heuristic outcome counts as logged. */
     public Acknowledgements withHeuristicLogged() {
         return new Acknowledgements(acknowledged, heuristics, heuristicsLogged + 1);
     }

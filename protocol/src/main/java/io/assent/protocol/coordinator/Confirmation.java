@@ -12,14 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows when the end of a branch is told: by its participant, or by an operator in its place; the same under every
- * protocol. The outcome of the transaction stands. What ends is the waiting for that branch, or the attention that a
- * heuristic outcome asks for.
+ * The result of processing a report that a branch has completed, from its participant or from an operator. The logic is
+ * shared by all protocols.
  *
- * @param progress who has confirmed what from now on
- * @param append what is to be written. That a branch was rolled back is first reported, and settled when the operator
- *     is heard again after that, because records that are under way together have no order (G4)
- * @param refusal why nothing can be done, or null
+ * <p>A report never changes the transaction's outcome. It ends the wait for the branch, records a heuristic outcome, or
+ * resolves one.
+ *
+ * @param progress the updated acknowledgements
+ * @param append the records to append; an operator's rollback is first logged as a heuristic outcome and is resolved
+ *     only when the request is processed again, because concurrent records have no defined order (G4)
+ * @param refusal the reason for rejecting the report, or null
  */
 public record Confirmation(
         Acknowledgements progress,
@@ -27,9 +29,10 @@ public record Confirmation(
         @Nullable RequestRefusal refusal) {
 
     /**
-     * What follows from a reply; nothing unless it answers what the leader tells in this phase, for the first time.
+     * Processes a participant's reply. The reply is ignored unless it is the participant's first reply to the COMMIT or
+     * ABORT of the current phase.
      *
-     * @param inLog whether the outcome stands in the log, which takes no heuristic outcome before
+     * @param inLog whether the outcome is in the log; a heuristic outcome cannot be logged before that
      */
     public static Confirmation ofReply(CoordinatorRole role, Message sent, Reply reply, boolean inLog) {
         Acknowledgements progress = role.progress();
@@ -46,15 +49,15 @@ public record Confirmation(
                     ? write(reported, new LogRecord.HeuristicReported(role.id(), participant, r.kind()))
                     : new Confirmation(reported, List.of(), null);
         }
-        // Who has forgotten an aborted transaction has nothing left to do for it.
+        // A participant that has forgotten an aborted transaction has nothing left to roll back.
         boolean confirmed = reply instanceof Reply.Acknowledged || aborting && reply instanceof Reply.Expired;
         return new Confirmation(confirmed ? answered : progress, List.of(), null);
     }
 
     /**
-     * What follows from an operator's word.
+     * Processes an operator's resolution of a branch.
      *
-     * @param inLog whether its outcome stands in the log, which takes nothing of this kind before
+     * @param inLog whether the outcome is in the log; a resolution cannot be logged before that
      */
     public static Confirmation ofOperator(CoordinatorRole role, CoordinatorEvent.Resolved told, boolean inLog) {
         Acknowledgements progress = role.progress();
@@ -83,7 +86,7 @@ public record Confirmation(
                 && role.member(participant).filter(m -> m.vote() == Vote.YES).isPresent();
     }
 
-    /** The operator answers COMMIT for a participant that never will. */
+    /** Records the operator's reply to COMMIT on behalf of a participant that will never send one. */
     private static Confirmation inPlaceOf(String participant, CoordinatorRole role, Outcome outcome) {
         Acknowledgements answered = role.progress().withAcknowledged(participant);
         if (outcome == Outcome.COMMITTED) {

@@ -14,61 +14,68 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What happens to a transaction at its leader. */
+/**
+ * An input to the leader's state machine for one transaction.
+ *
+ * @see CoordinatorRole#on
+ */
 public sealed interface CoordinatorEvent {
 
-    /** A branch is enlisted before its participant works. */
+    /** A request to enlist a branch has arrived. */
     record Enlisted(Member member) implements CoordinatorEvent {}
 
     /**
-     * The initiator asks for commit.
+     * The initiator requested commit.
      *
-     * @param branches the whole set that it saw, or null when it relies on what is enlisted
+     * @param branches all branches known to the initiator, or null to commit the enlisted branches
      */
     record CommitRequested(@Nullable List<CommitMember> branches) implements CoordinatorEvent {}
 
     /**
-     * The initiator, or an operator, asks for abort.
+     * The initiator or an operator requested abort.
      *
-     * @param branches those that it saw: who is not enlisted is told as well
+     * @param branches the branches known to the caller, which are told to abort even if they are not enlisted
      */
     record AbortRequested(AbortReason reason, List<CommitMember> branches) implements CoordinatorEvent {
         public AbortRequested {
             branches = List.copyOf(branches);
         }
 
-        /** An abort that names nobody. */
+        /** Creates an abort request that lists no branches. */
         public AbortRequested(AbortReason reason) {
             this(reason, List.of());
         }
     }
 
     /**
-     * An operator tells what the data of a branch are, by himself or by what he has done to them.
+     * An operator reported the actual outcome of a branch, after inspecting its data or completing it manually.
      *
-     * @param operator who he is
+     * @param operator the operator's name
      */
     record Resolved(String participant, Outcome outcome, String operator) implements CoordinatorEvent {}
 
-    /** A participant replied to a message of this leader. */
+    /** A participant replied to a message from this leader. */
     record Replied(Message sent, Reply reply) implements CoordinatorEvent {}
 
     /**
-     * The time that {@link CoordinatorRole#timer} named is over.
+     * The timer requested by {@link CoordinatorRole#timer} expired.
      *
-     * @param obstacles what is known to keep members from answering, by participant, in sentences
+     * @param obstacles human-readable descriptions of known delivery problems, keyed by participant id
      */
     record TimerFired(Map<String, String> obstacles) implements CoordinatorEvent {
         public TimerFired {
             obstacles = Map.copyOf(obstacles);
         }
 
-        /** Nothing is known of what keeps members from answering. */
+        /** Creates the event without any known delivery problems. */
         public TimerFired() {
             this(Map.of());
         }
 
-        /** Why a transaction aborts whose votes have not all come in time. */
+        /**
+         * Returns the abort reason for a transaction that reached its deadline. If votes are missing, the reason names
+         * one of the missing members, preferring one with a known delivery problem.
+         */
         public AbortReason reason(List<Member> members) {
             List<Member> missing =
                     members.stream().filter(m -> m.vote() == null).toList();
@@ -89,22 +96,23 @@ public sealed interface CoordinatorEvent {
     }
 
     /**
-     * A record that this leader dispatched was applied on this node.
+     * A record that this leader submitted was applied on this node.
      *
-     * @param fact what stood after it
-     * @param standing the open transaction after it, or null when there is none
+     * @param fact the result of applying the record
+     * @param standing the open transaction after the record was applied, or null if there is none
      */
     record Applied(
             LogRecord.OfTransaction record,
             ApplyResult fact,
             @Nullable OpenTransaction standing) implements CoordinatorEvent {}
 
-    /** A replica answered what it was asked outside of the log. */
+    /** A replica responded to a {@link ReplicaRequest}. */
     record Consulted(ReplicaRequest asked, ReplicaRequest.Answer answer) implements CoordinatorEvent {}
 
     /**
-     * The leader looked at its applied state: records of an earlier leader may have ended the transaction (L7). To be
-     * told now and then, and when a participant says that it has forgotten the transaction.
+     * The leader read the transaction's status from its applied state, because records from an earlier leader may have
+     * finished the transaction (L7). The caller must deliver this event periodically, and whenever a participant
+     * reports that it has forgotten the transaction.
      */
     record Looked(TransactionStatus standing) implements CoordinatorEvent {}
 }

@@ -10,69 +10,72 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's role for one transaction, whatever protocol it runs: an immutable state, and {@link #on} that leads from
- * one to the next. It knows no clock, no thread and no disk.
+ * The leader's state machine for one transaction, implemented once for each commit protocol.
+ *
+ * <p>An instance is an immutable state. {@link #on} computes the next state and the effects for the caller to execute.
+ * Implementations use no clock, no threads and no I/O.
  */
 public interface CoordinatorRole {
 
-    /** What never changes. */
+    /** Returns the transaction's fixed attributes. */
     Origin origin();
 
-    /** How far the leader is. */
     Phase phase();
 
-    /** Who takes part, with the votes handed over or collected so far; frozen once commit is asked. */
+    /** Returns the members and the votes received so far. The list is frozen once commit is requested. */
     List<Member> members();
 
-    /** Who has confirmed what after the decision. */
+    /** Returns the acknowledgements and heuristic outcomes received after the decision. */
     Acknowledgements progress();
 
-    /** Why it aborts; once set it never commits. Null otherwise. */
+    /**
+     * Returns the reason why the leader is aborting the transaction, or null if it is not. The leader never proposes
+     * commit once a reason is set, but under PAXOS_COMMIT the acceptors may already have chosen commit.
+     */
     @Nullable
     AbortReason reason();
 
-    /** When it was decided, in milliseconds since 1970; 0 while undecided. */
+    /** Returns the decision time in epoch milliseconds, or 0 while undecided. */
     long decidedAt();
 
-    /** Whether it may leave the leader's table (L7). */
+    /** Returns whether the transaction can be removed from the leader's table (L7). */
     boolean settled();
 
-    /** The outcome as soon as it may be told (L6), or null. */
+    /** Returns the outcome once it may be reported (L6), or null until then. */
     default @Nullable Outcome outcome() {
         return phase().outcome();
     }
 
-    /** The timer that is to run in this state. */
+    /** Returns the timer that should be running in this state. */
     default Timer timer() {
         return phase().timer();
     }
 
-    /** All messages that this state owes to its members. */
+    /** Returns all messages that still need to be delivered to members in this state. */
     List<Message> owed();
 
-    /** All that this state asks of replicas outside of the log. */
+    /** Returns all outstanding requests that this state makes to replicas outside the log. */
     default List<ReplicaRequest> asked() {
         return List.of();
     }
 
     /**
-     * What an event leads to.
+     * Processes an event and returns the next state with its effects.
      *
-     * @param now milliseconds since 1970, noted where the event decides the transaction, and used for nothing else
+     * @param now the current time in epoch milliseconds, used only as the timestamp of a decision
      */
     Step on(CoordinatorEvent event, long now);
 
-    /** Whether this member has said that it knows of the commit, durably, before it was told to show it. */
+    /** Returns whether the member has acknowledged PRE_COMMIT, and so has persisted the commit decision. */
     default boolean hasPreCommitted(String participant) {
         return false;
     }
 
-    /** The transaction's id. */
     default TransactionId id() {
         return origin().id();
     }
 
-    /** The member with this participant id, or nothing. */
+    /** Returns the member with the given participant id, or empty if there is none. */
     default Optional<Member> member(String participant) {
         for (Member member : members()) {
             if (member.participant().equals(participant)) {

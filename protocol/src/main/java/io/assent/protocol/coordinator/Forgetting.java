@@ -9,19 +9,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The rule FORGET: a leader moves its group's horizon only over transactions that are finished with all acknowledgements
- * in the log, and that are older than the retention. Ages come from marks in the log, so that a change of leader does
- * not make everything young again.
+ * Computes how far a leader may advance its group's horizon, and creates the FORGET record that does so.
+ *
+ * <p>The horizon passes only transactions that are finished, have all their acknowledgements in the log, and are older
+ * than the retention period. Ages are derived from birth marks in the log, so a leader change does not reset them.
  */
 public final class Forgetting {
 
     private Forgetting() {}
 
     /**
-     * As far as the horizon may move, before acceptors are asked (Q6).
+     * Returns the highest horizon that retention and unfinished transactions allow. The acceptors may still have to
+     * seal the range before the horizon can advance (Q6).
      *
-     * @param now milliseconds since 1970, by the leader's clock
-     * @param retentionMillis how old what is forgotten must be
+     * @param now the current time in epoch milliseconds, according to the leader's clock
+     * @param retentionMillis the minimum age at which a transaction may be forgotten
      */
     public static Horizon wanted(GroupState state, LeaderTable table, long now, long retentionMillis) {
         Horizon oldestUnfinished = oldestUnfinished(state, table);
@@ -43,17 +45,17 @@ public final class Forgetting {
     }
 
     /**
-     * The record that moves the horizon and marks what was born until now; nothing where neither is news.
+     * Creates the record that advances the horizon and marks the latest birth. Returns empty if neither has changed.
      *
-     * @param allowed as far as the horizon may move
-     * @param now milliseconds since 1970, by the leader's clock
+     * @param allowed the position to which the horizon may advance
+     * @param now the current time in epoch milliseconds, according to the leader's clock
      */
     public static Optional<LogRecord> record(GroupState state, LeaderTable table, Horizon allowed, long now) {
         Horizon lastMark = state.marks().stream()
                 .reduce((earlier, later) -> later)
                 .map(BirthMark::born)
                 .orElse(Horizon.NONE);
-        // Nothing of this term was born while nothing is issued: its first transaction must not be below a horizon.
+        // Reuse the last mark until this term has issued an id, so that its first transaction is above every horizon.
         Horizon born = table.issuedSequence() < 0 ? lastMark : new Horizon(table.term(), table.issuedSequence());
         boolean news = born.compareTo(lastMark) > 0;
         return news || allowed.compareTo(state.horizon()) > 0

@@ -1,14 +1,16 @@
 package io.assent.protocol.coordinator;
 
 /**
- * From when on the log knows a transaction before it is decided ({@code assent.log.intent}). Under PAXOS_COMMIT it never
- * does, whatever is set: the votes are at the acceptors.
+ * Determines when an undecided transaction is first written to the log ({@code assent.log.intent}). The property has no
+ * effect on PAXOS_COMMIT, where the acceptors store the votes.
  */
 public enum IntentLog {
-    /** Never: one entry for each transaction; a change of leader aborts what is undecided. */
+    /**
+     * No intent record is written, which saves a record per transaction. A leader change aborts undecided transactions.
+     */
     OFF,
-    /** When PREPARE goes out: a new leader finishes what was being prepared. */
+    /** The record is written when PREPARE is sent, so a new leader can finish transactions that were preparing. */
     PREPARE,
-    /** Already at begin: transactions still at work survive a change of leader. */
+    /** The record is written at begin, so active transactions also survive a leader change. */
     BEGIN
 }

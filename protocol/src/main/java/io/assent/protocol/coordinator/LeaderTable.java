@@ -4,9 +4,9 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.Collection;
 
-/** The transactions that a leader holds in memory, as its rules see them. */
+/** A read-only view of the transactions that a leader holds in memory, as needed by the protocol logic. */
 public interface LeaderTable extends OutcomeReader.BirthTable {
 
-    /** Every transaction in it, in no order; not changed while it is looked through. */
+    /** Returns the ids of all transactions in no particular order. The table must not change during iteration. */
     Collection<TransactionId> ids();
 }

@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is fixed for a transaction at its leader.
+ * The attributes of a transaction that do not change while one leader manages it.
  *
- * @param id its id
- * @param term the term of this leader: the birth term, or a later one after adoption
- * @param intent from when on the log is to know it
- * @param createdAt milliseconds since 1970, or 0 when it is not known
- * @param deadline milliseconds since 1970
- * @param key idempotency key of its begin, or null
- * @param digest digest of the body of a keyed begin, or null
+ * @param id the transaction id
+ * @param term this leader's term: the birth term, or a later term if the transaction was adopted
+ * @param intent when the transaction is first written to the log
+ * @param createdAt the begin time in epoch milliseconds, or 0 if unknown
+ * @param deadline the deadline in epoch milliseconds
+ * @param key the idempotency key of the begin request, or null
+ * @param digest the digest of the begin request's body, or null if there is no key
  */
 public record Origin(
         TransactionId id,
@@ -26,7 +26,7 @@ public record Origin(
         @Nullable String key,
         @Nullable String digest) {
 
-    /** The record by which the log learns of the transaction; {@code frozen} is null while members may be added. */
+    /** Creates the transaction's intent record. Pass null for {@code frozen} while members can still be added. */
     public LogRecord.Enrolled enrolled(@Nullable List<Member> frozen) {
         return new LogRecord.Enrolled(id, frozen, createdAt, deadline, key, digest);
     }

@@ -13,18 +13,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who takes part after a request, the same under every protocol.
+ * The effect of an enlist or commit request on the member list of a transaction, independent of its protocol.
  *
- * @param members who takes part from now on
- * @param refusal why the request is refused, or null
- * @param obstacle why the transaction can only abort, or null
+ * @param members the member list after the request
+ * @param refusal the reason for rejecting the request, or null
+ * @param obstacle the reason why the transaction must now abort, or null
  */
 public record Participation(
         List<Member> members,
         @Nullable RequestRefusal refusal,
         @Nullable AbortReason obstacle) {
 
-    /** A branch is enlisted, perhaps not for the first time. */
+    /** Enlists a branch. If its participant is already enlisted, the two enlistments are merged. */
     public static Participation enlist(CoordinatorRole role, Member member) {
         Protocol protocol = role.id().protocol();
         if (role.phase() != Phase.ACTIVE) {
@@ -45,9 +45,9 @@ public record Participation(
     }
 
     /**
-     * Commit is asked for: these are J from now on.
+     * Freezes the member list (J) when commit is requested.
      *
-     * @param branches the whole set that the initiator saw, or null when it relies on what is enlisted
+     * @param branches all branches known to the initiator, or null to use the enlisted branches
      */
     public static Participation freeze(CoordinatorRole role, @Nullable List<CommitMember> branches) {
         if (branches == null && role.members().isEmpty()) {
@@ -64,7 +64,10 @@ public record Participation(
         return new Participation(all, null, refusing(all.stream().map(CommitMember::of)));
     }
 
-    /** Commit is asked for once more, while votes are collected: of the same branches, which may bring a NO. */
+    /**
+     * Checks a commit request that is retried while votes are being collected. The transaction must abort if the
+     * request lists different branches or hands over a NO vote.
+     */
     public static Participation repeat(CoordinatorRole role, @Nullable List<CommitMember> branches) {
         List<Member> members = role.members();
         boolean same = branches == null
@@ -83,7 +86,9 @@ public record Participation(
                 .orElse(null);
     }
 
-    /** The members after a vote, which counts once, and only while votes are asked for. */
+    /**
+     * Returns the members with the vote recorded. Only a member's first vote counts, and only in the PREPARING phase.
+     */
     public static List<Member> voted(CoordinatorRole role, Reply.Voted voted) {
         if (role.phase() != Phase.PREPARING) {
             return role.members();

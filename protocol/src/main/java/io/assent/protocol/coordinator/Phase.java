@@ -3,42 +3,47 @@ package io.assent.protocol.coordinator;
 import io.assent.protocol.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** How far a leader is with a transaction. */
+/** The phase of a transaction at its leader. */
 public enum Phase {
-    /** Found in the log by a new leader, whose claim on it is not applied yet. */
+    /** A new leader found the transaction in the log, and its ADOPT record is not applied yet. */
     ADOPTING,
     /** Branches may be enlisted. */
     ACTIVE,
-    /** The members are frozen and asked for their votes. */
+    /** The member list is frozen, and votes are being collected. */
     PREPARING,
-    /** The decision is dispatched: only the log can answer (L4), or under PAXOS_COMMIT the acceptors, by a ballot (Q8). */
+    /**
+     * The decision is in progress. Only the log (L4), or a ballot under PAXOS_COMMIT (Q8), can determine the outcome.
+     */
     DECIDING,
-    /** That the only member decides is dispatched; from here on only the log can answer (L4). */
+    /** The ONE_PHASE record has been submitted. From now on, the leader cannot abort on its own (L4). */
     DELEGATING,
-    /** The only member is told to commit, or asked what it did. */
+    /** The leader is asking the only member to commit in one phase, or querying it for the outcome. */
     DELEGATED,
-    /** The only member told the outcome, which is on its way to the log. */
+    /** The only member has reported the outcome, which is being written to the log. */
     RECORDING,
-    /** The commit stands in the log; the members learn of it, durably, and do not show it yet (THREE_PHASE). */
+    /** The commit decision is in the log, and members are being told to persist it with PRE_COMMIT (THREE_PHASE). */
     PRE_COMMITTING,
-    /** The commit stands, in the log or at a majority of acceptors (PAXOS_COMMIT), and is told to the members. */
+    /** Commit is decided, by the log or by a majority of acceptors (PAXOS_COMMIT), and COMMIT is being delivered. */
     COMMITTING,
-    /** The abort is dispatched; not a word of it leaves before it is applied. */
+    /** The ABORTED record has been submitted. The abort is not sent or reported until the record is applied. */
     ABORT_DISPATCHED,
-    /** It is aborted, and that is told to the members. */
+    /** The transaction is aborted, and ABORT is being delivered. */
     ABORTING,
-    /** Every member that voted YES acknowledged the commit. */
+    /** Every member that voted YES has acknowledged the commit. */
     COMMITTED,
-    /** It is aborted, and nothing more is sent. */
+    /** The transaction is aborted, and no more messages are sent. */
     ABORTED,
-    /** The log has forgotten it: nothing may be concluded. */
+    /** The log has forgotten the transaction. Nothing may be concluded about its outcome. */
     EXPIRED,
-    /** The idempotency key belongs to another transaction; this one was never told to anyone. */
+    /** The transaction could not take its idempotency key and was discarded. No client has seen its id. */
     DROPPED,
-    /** Another leader owns it: this one says nothing to anyone about it. */
+    /** Another leader owns the transaction. This leader must not send or report anything about it. */
     DEPOSED;
 
-    /** The outcome that may be told in this phase (L6), or null. In RECORDING the only member has told it. */
+    /**
+     * Returns the outcome that may be reported in this phase (L6), or null. In RECORDING the outcome is known from the
+     * only member's reply, but cannot be derived from the phase.
+     */
     @Nullable
     Outcome outcome() {
         return switch (this) {
@@ -49,7 +54,7 @@ public enum Phase {
         };
     }
 
-    /** The timer that is to run in this phase. */
+    /** Returns the timer that should be running in this phase. */
     Timer timer() {
         return switch (this) {
             case ADOPTING, ACTIVE, PREPARING -> Timer.DEADLINE;

@@ -1,11 +1,14 @@
 package io.assent.protocol.coordinator;
 
-/** What a role asks of a replica of its group, outside of the log: it is asked until it answers, or is not asked any more. */
+/**
+ * A request from a {@link CoordinatorRole} to a replica of its group that bypasses the log. The caller retries it until
+ * the replica responds or the role no longer lists it.
+ */
 public interface ReplicaRequest {
 
-    /** The id of the replica. */
+    /** Returns the id of the target replica. */
     String replica();
 
-    /** What a replica answers. */
+    /** A replica's response to a request. */
     interface Answer {}
 }

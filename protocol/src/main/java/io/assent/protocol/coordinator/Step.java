@@ -10,13 +10,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event leads to.
+ * The result of processing a {@link CoordinatorEvent}: the next state, and the effects that the caller must execute.
  *
- * @param next the state from now on
- * @param append records to hand to the log, in this order; their facts come back as events
- * @param send messages that are owed newly, each to the member that its branch names
- * @param ask what is asked newly of replicas, outside of the log
- * @param refusal why the request that was the event is refused, or null; a refused request changes nothing
+ * @param next the next state
+ * @param append the records to submit to the log, in this order; their results come back as
+ *     {@link CoordinatorEvent.Applied} events
+ * @param send the new messages to deliver, each to the branch that it names
+ * @param ask the new requests to send to replicas outside the log
+ * @param refusal the reason for rejecting the request that caused the event, or null; a rejected request has no effect
  */
 public record Step(
         CoordinatorRole next,
@@ -25,7 +26,7 @@ public record Step(
         List<ReplicaRequest> ask,
         @Nullable RequestRefusal refusal) {
 
-    /** A step that asks nothing outside of the log. */
+    /** Creates a step without replica requests. */
     public Step(
             CoordinatorRole next,
             List<LogRecord.OfTransaction> append,
@@ -35,8 +36,8 @@ public record Step(
     }
 
     /**
-     * The step between two states: what is to be sent is what the second one owes and the first one did not, so that a
-     * message can leave only because the state calls for it.
+     * Creates the step from one state to the next. It contains the messages and replica requests that are outstanding
+     * in {@code next} but were not in {@code before}, so nothing is sent unless the state calls for it.
      */
     public static Step between(
             CoordinatorRole before,
@@ -64,7 +65,7 @@ public record Step(
         return List.copyOf(send);
     }
 
-    /** What makes two messages the same debt. */
+    /** The key by which outstanding messages are compared: their type and their target branch. */
     private record Matter(Class<?> type, String branch) {
         static Matter of(Message message) {
             return new Matter(message.getClass(), message.branch());

@@ -1,12 +1,12 @@
 package io.assent.protocol.coordinator;
 
-/** What the next {@link CoordinatorEvent.TimerFired} stands for. */
+/** The kind of timeout that the next {@link CoordinatorEvent.TimerFired} event signals. */
 public enum Timer {
     /** The transaction's deadline. */
     DEADLINE,
-    /** The time for which an abort is told to members that do not answer. */
+    /** The end of the period during which ABORT is retried for members that do not reply. */
     ABORT_NOTICE,
-    /** The time for which all members are waited for to pre-commit, before those that did are told to commit. */
+    /** The end of the wait for all members to acknowledge PRE_COMMIT. Those that have are then sent COMMIT. */
     PRE_COMMIT_NOTICE,
     NONE
 }

@@ -1,4 +1,6 @@
-/** What the leader's roles of all commit protocols share: what happens to a transaction, and what follows from it. */
+/**
+ * The leader-side state machine contract, and the events, phases and transition logic that all commit protocols share.
+ */
 @NullMarked
 package io.assent.protocol.coordinator;
 
