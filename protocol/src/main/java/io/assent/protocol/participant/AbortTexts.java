@@ -3,7 +3,7 @@ package io.assent.protocol.participant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Why a branch cannot commit, for the people who read an abort's reason or a participant's log. */
+/** Human-readable explanations of why a branch cannot commit, for abort reasons and participant logs. */
 final class AbortTexts {
 
     static final String ABORT_WAS_TOLD = "the coordinator told it to abort";
@@ -28,22 +28,22 @@ final class AbortTexts {
 
     private AbortTexts() {}
 
-    /** A text with what the resource or the caller said, if they said anything. */
+    /** Appends the detail from the resource or the caller to the text, if there is one. */
     static String explained(String text, @Nullable String why) {
         return why == null ? text : text + ": " + why;
     }
 
-    /** The words of a NO or ABORTED of a branch that is rolled back. */
+    /** Returns the explanation for a NO or ABORTED reply from a branch that was rolled back. */
     static String rolledBack(@Nullable String why) {
         return "The branch is rolled back: " + (why == null ? TOMBSTONE : why);
     }
 
-    /** The words of a NO of a branch that is prepared, and stays so. */
+    /** Returns the explanation for a NO vote from a branch that remains prepared. */
     static String staysPrepared(@Nullable Work work, @Nullable String token, @Nullable Integer calls) {
         return "The branch stays prepared, but not for the calls that were answered: " + otherWork(work, token, calls);
     }
 
-    /** In what this work differs from the work that a message speaks of (rule L8). */
+    /** Describes how the branch's work differs from the token and call count in a message (rule L8). */
     static String otherWork(@Nullable Work work, @Nullable String token, @Nullable Integer calls) {
         if (work == null) {
             return NOT_KNOWN;

@@ -4,61 +4,69 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Vote;
 import java.util.List;
 
-/** What the owner of the resource does for a branch. */
+/** An effect that the branch's state machine asks its caller, the owner of the resource, to execute. */
 public sealed interface BranchAction {
 
     /**
-     * An action whose end is reported by exactly one event. If the process dies first, the next one starts from
-     * {@link ParticipantBranch#unknown}.
+     * An action whose completion must be reported with exactly one event. If the process crashes first, the branch
+     * restarts from {@link ParticipantBranch#unknown}.
      */
     sealed interface Reporting extends BranchAction {}
 
     /**
-     * Begin work. Reported by {@link BranchEvent.WorkBegan} or {@link BranchEvent.WorkNotBegun}.
+     * Sets up the branch for a unit of work. Completion is reported with {@link BranchEvent.WorkBegan} or
+     * {@link BranchEvent.WorkNotBegun}.
      *
-     * @param open take a connection and start the branch on it; false: it is started
-     * @param insertRow insert the row of the branch (F2) inside the branch, waiting for its key at most 1 s
+     * @param open whether to acquire a connection and start the branch on it; false if the branch is already started
+     * @param insertRow whether to insert the branch row (F2) within the branch, waiting at most 1 s for its key
      */
     record BeginWork(boolean open, boolean insertRow) implements Reporting {}
 
     /**
-     * End the branch and prepare it. The connection is kept, on engines that need it until the decision (rule P8).
-     * Reported by {@link BranchEvent.PrepareEnded}.
+     * Ends and prepares the branch. The connection is kept until the decision on database engines that require it
+     * (rule P8). Completion is reported with {@link BranchEvent.PrepareEnded}.
      */
     record EndAndPrepare() implements Reporting {}
 
-    /** Commit the prepared branch. Reported by {@link BranchEvent.CommitEnded}. */
+    /** Commits the prepared branch. Completion is reported with {@link BranchEvent.CommitEnded}. */
     record CommitPrepared() implements Reporting {}
 
-    /** End the live branch and commit it, its row included, in one phase. Reported by {@link BranchEvent.CommitEnded}. */
+    /**
+     * Ends the live branch and commits it in one phase, together with its branch row. Completion is reported with
+     * {@link BranchEvent.CommitEnded}.
+     */
     record CommitOnePhase() implements Reporting {}
 
     /**
-     * End and roll back the branch on the connection that this instance holds for it, if it holds one, and give the
-     * connection back. Never rolls back by id: another instance may have promised to commit the same branch. Reported by
-     * {@link BranchEvent.RollbackEnded}.
+     * Ends and rolls back the branch on the connection that this instance holds for it, if any, and releases the
+     * connection. Completion is reported with {@link BranchEvent.RollbackEnded}.
+     *
+     * <p>This action never rolls back by id, because another instance may have voted YES for the same branch.
      */
     record RollBackLive() implements Reporting {}
 
     /**
-     * The same as {@link RollBackLive}, then roll back the prepared branch by its id; that there is none is fine.
-     * Reported by {@link BranchEvent.RollbackEnded}.
+     * Performs {@link RollBackLive}, and then rolls back the prepared branch by its id if one exists. Completion is
+     * reported with {@link BranchEvent.RollbackEnded}.
      */
     record RollBack() implements Reporting {}
 
     /**
-     * Insert the tombstone (F3) in a local transaction of its own, waiting for its key at most 1 s, durable before the
-     * report. At or below a horizon that the participant has stored, perhaps by another instance, nothing is written,
-     * and that is reported as unknown: the row it may have had is deleted. Reported by
-     * {@link BranchEvent.TombstoneEnded}.
+     * Inserts the tombstone (F3) in a separate local transaction, waiting at most 1 s for its key. The tombstone must
+     * be durable before completion is reported with {@link BranchEvent.TombstoneEnded}.
+     *
+     * <p>If the transaction is at or below a horizon that any instance of the participant has stored, nothing is
+     * written and the result is UNKNOWN, because the branch row may already have been deleted.
      */
     record WriteTombstone() implements Reporting {}
 
     /**
-     * Write down that the decision is commit (F4), in a local transaction of its own, durable before the report; that it
-     * is written already is fine, and members are added where none were written. Reported by {@link BranchEvent.KnownWritten}.
+     * Persists the commit decision (F4) in a separate local transaction. The row must be durable before completion is
+     * reported with {@link BranchEvent.KnownWritten}.
      *
-     * @param members the members of the decision, to be kept with it; empty where they are not known
+     * <p>An existing row is not an error. If it has no members, the given members are added.
+     *
+     * @param members the members of the decision to store with it, or an empty list if they are unknown
      */
     record WriteKnown(List<Member> members) implements Reporting {
         public WriteKnown {
@@ -67,32 +75,35 @@ public sealed interface BranchAction {
     }
 
     /**
-     * Read the facts in the order that {@link Facts} tells. Reported by {@link BranchEvent.FactsRead}.
+     * Reads the branch's durable state in the order that {@link Facts} specifies. Completion is reported with
+     * {@link BranchEvent.FactsRead}.
      *
-     * @param again whether an earlier reading found nothing certain, so that it is worth a pause (a tenth of a second)
+     * @param again whether an earlier read was inconclusive, in which case the caller should first pause for 100 ms
      */
     record ReadFacts(boolean again) implements Reporting {}
 
-    /** The unit may run: the branch waits for {@link BranchEvent.UnitEnded}. */
+    /** Allows the unit of work to run. The branch then waits for {@link BranchEvent.UnitEnded}. */
     record GrantWork() implements BranchAction {}
 
-    /** The unit may not run, and nothing was executed for it. */
+    /** Rejects the unit of work. No part of it has been executed. */
     record RefuseWork(Refusal reason) implements BranchAction {}
 
-    /** Cancel the statement that runs in the current unit, so that the unit ends soon; it will be rolled back. */
+    /**
+     * Cancels the statement that is running in the current unit of work, so that it ends soon and can be rolled back.
+     */
     record CancelUnit() implements BranchAction {}
 
-    /** Answer to {@link BranchEvent.VoteRequested}, for the answer of the business call. */
+    /** Returns the vote requested by {@link BranchEvent.VoteRequested}, to be sent in the business call's response. */
     record ReportVote(Vote vote) implements BranchAction {}
 
-    /** Send this reply to whoever sent the message; if it can no longer be sent, the message will come again. */
+    /** Sends a reply to the sender of the message. If the reply cannot be delivered, the sender retries the message. */
     record Reply(io.assent.protocol.message.Reply reply) implements BranchAction {}
 
     /**
-     * Ask each of these what it knows of the transaction, with an INQUIRE that names this branch, if peers may be asked
-     * at all. What they say comes back as {@link BranchEvent.PeerAnswered}; nothing waits for it.
+     * Sends each peer an INQUIRE on behalf of this branch, provided that peer queries are enabled. Replies arrive as
+     * {@link BranchEvent.PeerAnswered} events, and the branch does not wait for them.
      *
-     * @param term the term whose members these are; what they say counts only while no other one is known
+     * @param term the term in which the member list was received; replies count only while no later term is known
      */
     record AskPeers(List<Member> peers, long term) implements BranchAction {
         public AskPeers {
@@ -100,6 +111,6 @@ public sealed interface BranchAction {
         }
     }
 
-    /** Count this, and raise an alert if it is one. */
+    /** Counts the notice, and raises an alert if {@link Notice#isAlert} is true. */
     record Note(Notice notice) implements BranchAction {}
 }

@@ -5,26 +5,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this instance knows of its branch: the rows of table 1.7. NOT_VOTED has no row here, because another instance on
- * the same database may begin to work at any time: it is what a reading of the facts finds, never what is remembered.
+ * The state of a branch as known to this participant instance. The states correspond to the rows of table 1.7.
+ *
+ * <p>NOT_VOTED has no counterpart here, because another instance that uses the same database may start work at any
+ * time. That state is always established by reading the {@link Facts} and is never cached.
  */
 public sealed interface BranchCondition {
 
-    /** The live or prepared work; null when there is none, or a restart has forgotten it. */
+    /** Returns the live or prepared work, or null if there is none or its details were lost in a restart. */
     default @Nullable Work work() {
         return null;
     }
 
-    /** Whether the facts are read before the next message is answered. */
+    /** Returns whether this state is uncertain, so that the facts must be read before the next message is handled. */
     default boolean doubted() {
         return false;
     }
 
     /**
-     * Nothing is known, or no longer.
+     * The state of the branch is not known, or is no longer known.
      *
-     * @param work the work whose prepare or one-phase commit ended without a certain result, else null; its connection
-     *     is kept until the branch is rolled back or committed
+     * @param work the work whose prepare or one-phase commit had an uncertain result, otherwise null; its connection is
+     *     kept until the branch is rolled back or committed
      */
     record Unknown(@Nullable Work work) implements BranchCondition {
         @Override
@@ -37,25 +39,29 @@ public sealed interface BranchCondition {
     record Working(Work work) implements BranchCondition {}
 
     /**
-     * PREPARED, in doubt: never decides alone.
+     * PREPARED: the branch is in doubt and never decides on its own.
      *
-     * @param doubted whether a commit or rollback ended without a certain result
-     * @param votedTerm the term of the last PREPARE that this instance answered with YES: its members are the peers that
-     *     may be asked. {@link #NOBODY} when this instance does not know in which terms the branch has voted
+     * @param doubted whether the state must be verified, for example after a commit or rollback with an uncertain
+     *     result
+     * @param votedTerm the term of the last PREPARE to which this instance replied YES, whose members are the peers
+     *     that may be queried; {@link #NOBODY} if this instance does not know in which terms the branch voted
      */
     record Prepared(@Nullable Work work, boolean doubted, long votedTerm) implements BranchCondition {
 
-        /** No PREPARE was answered here, so that nobody is a peer. */
+        /**
+         * The {@code votedTerm} of a branch whose votes are unknown to this instance. Such a branch queries no peers.
+         */
         static final long NOBODY = -1;
     }
 
     /**
-     * PRE_COMMITTED (THREE_PHASE): it is known here, durably (F4), that the decision is commit. It is not shown before a
-     * coordinator says so, or nobody is there to say it.
+     * PRE_COMMITTED (THREE_PHASE): the commit decision has been persisted (F4). The branch commits when a coordinator
+     * tells it to, or when no coordinator can be expected to do so.
      *
-     * @param members the members of the decision, empty where they are not known
-     * @param doubted as for {@link Prepared}
-     * @param patienceEnded whether it has waited so long that no coordinator can still wait for others to pre-commit
+     * @param members the members of the decision, or an empty list if they are unknown
+     * @param doubted whether the state must be verified, as for {@link Prepared}
+     * @param patienceEnded whether so much time has passed that no coordinator can still be waiting for other members
+     *     to pre-commit
      */
     record PreCommitted(@Nullable Work work, List<Member> members, boolean doubted, boolean patienceEnded)
             implements BranchCondition {
@@ -65,21 +71,21 @@ public sealed interface BranchCondition {
     }
 
     /**
-     * COMMITTED: the row of the branch is visible (F2).
+     * COMMITTED: the branch row is visible (F2).
      *
-     * @param members the members of the decision where they were written down before (F4), else empty
+     * @param members the members of the decision if they were persisted before the commit (F4), otherwise an empty list
      */
     record Committed(List<Member> members) implements BranchCondition {
         public Committed {
             members = List.copyOf(members);
         }
 
-        /** Committed, with members that are not known. */
+        /** Creates the state with unknown members. */
         public Committed() {
             this(List.of());
         }
     }
 
-    /** ABORTED: the tombstone stands (F3). */
+    /** ABORTED: the tombstone exists (F3). */
     record Aborted() implements BranchCondition {}
 }

@@ -7,138 +7,142 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens to a branch. The caller handles one message or request of a branch to its end, reports of its actions
- * included, before the next; only {@link MessageReceived}, {@link DeadlinePassed} and {@link HorizonPassed} may come at
- * any time, also while a unit of work runs.
+ * An input to the state machine of a branch.
+ *
+ * <p>The caller must finish processing one message or request, including the completion events of its actions, before
+ * it delivers the next. Only {@link MessageReceived}, {@link DeadlinePassed} and {@link HorizonPassed} may be delivered
+ * at any time, even while a unit of work is running.
  */
 public sealed interface BranchEvent {
 
-    /** A message of a coordinator arrived. */
+    /** A protocol message arrived from a coordinator or a peer. */
     record MessageReceived(Message message) implements BranchEvent {}
 
     /**
-     * A unit of work wants to run in the branch. Answered by {@link BranchAction.GrantWork} or
-     * {@link BranchAction.RefuseWork}. Units of one branch run one after the other: the caller waits for the running one.
+     * A unit of work requests permission to run in the branch. The response is {@link BranchAction.GrantWork} or
+     * {@link BranchAction.RefuseWork}. Units of one branch run sequentially, so the caller must first wait for a
+     * running unit to end.
      *
-     * @param token the live branch that the caller means, or null when it knows of none
-     * @param newCall whether the unit is the first of its business call: calls are counted, not units (rule L8)
-     * @param writing false only for a unit declared read-only in TWO_PHASE (rule P3)
+     * @param token the token of the live branch that the caller expects, or null if it knows of none
+     * @param newCall whether this is the first unit of its business call; the branch counts calls, not units (rule L8)
+     * @param writing false only for a unit that is declared read-only under TWO_PHASE (rule P3)
      */
     record WorkRequested(@Nullable String token, boolean newCall, boolean writing) implements BranchEvent {}
 
     /**
      * {@link BranchAction.BeginWork} succeeded.
      *
-     * @param token a fresh random token of the branch that was opened, or null where no work can be lost by a restart;
-     *     ignored when the branch was open already
-     * @param calls the calls that this resource has counted durably before, 0 where it keeps none; ignored likewise
+     * @param token a new random token for the opened branch, or null if the resource cannot lose work in a restart;
+     *     ignored if the branch was already open
+     * @param calls the call count that the resource has persisted, or 0 if it keeps none; ignored if the branch was
+     *     already open
      */
     record WorkBegan(@Nullable String token, int calls) implements BranchEvent {}
 
-    /** {@link BranchAction.BeginWork} did not succeed; a branch opened by it is closed again and left nothing. */
+    /** {@link BranchAction.BeginWork} failed. If the action opened a branch, it has closed it without any effect. */
     record WorkNotBegun(Obstacle obstacle) implements BranchEvent {}
 
-    /** What kept work from beginning. */
+    /** The reason why work could not begin. */
     enum Obstacle {
-        /** The row of the branch cannot be inserted: the tombstone stands. */
+        /** The branch row cannot be inserted because the tombstone exists. */
         TOMBSTONE,
-        /** The row of the branch cannot be inserted: the branch is committed. */
+        /** The branch row cannot be inserted because the branch has already committed. */
         COMMITTED,
-        /** The row of the branch cannot be inserted: another connection holds its key. */
+        /** The branch row cannot be inserted because another connection holds its key. */
         KEY_HELD,
-        /** The transaction is at or below a horizon that the resource keeps: the row that it had may be deleted. */
+        /** The transaction is at or below a horizon stored in the resource, so its branch row may have been deleted. */
         FORGOTTEN,
-        /** The resource failed, or is full. */
+        /** The resource failed or has no capacity left. */
         FAILED
     }
 
     /**
-     * The unit that was granted has ended.
+     * The running unit of work has ended.
      *
-     * @param good false when its work must not commit: it failed, was cancelled or marked rollback-only, or an error of
-     *     the resource inside it may have left work undone (rule P10)
-     * @param why for people, why its work must not commit; null when it may, or that is not known
+     * @param good false if the work must not commit because it failed, was cancelled or was marked rollback-only, or
+     *     because a resource error may have left it incomplete (rule P10)
+     * @param why a human-readable reason why the work must not commit; null if it may commit or the reason is unknown
      */
     record UnitEnded(boolean good, @Nullable String why) implements BranchEvent {
 
-        /** A unit about whose end there is nothing to say. */
+        /** Creates the event without a reason. */
         public UnitEnded(boolean good) {
             this(good, null);
         }
     }
 
-    /** The last call asked for the vote before PREPARE. Answered by {@link BranchAction.ReportVote}. */
+    /** The last business call requested the vote ahead of PREPARE. The response is {@link BranchAction.ReportVote}. */
     record VoteRequested() implements BranchEvent {}
 
-    /** This instance gives the work up by itself: the answer of a call cannot carry the branch, or it shuts down. */
+    /** This instance abandons the branch's unprepared work because it is shutting down. */
     record WorkAbandoned() implements BranchEvent {}
 
     /**
-     * {@link BranchAction.EndAndPrepare} ended.
+     * {@link BranchAction.EndAndPrepare} completed.
      *
-     * @param why for people, what the resource said against it; null when it said nothing
+     * @param why the resource's error message, or null
      */
     record PrepareEnded(PrepareResult result, @Nullable String why) implements BranchEvent {
 
-        /** A prepare about which the resource said nothing. */
+        /** Creates the event without an error message. */
         public PrepareEnded(PrepareResult result) {
             this(result, null);
         }
     }
 
-    /** How a prepare ended (rule P1). */
+    /** The result of a prepare (rule P1). */
     enum PrepareResult {
-        /** The resource promised durably that it can commit. */
+        /** The resource has durably guaranteed that it can commit the branch. */
         PREPARED,
-        /** The branch changed nothing; it has ended and its connection is free. */
+        /** The branch made no changes. It has ended, and its connection has been released. */
         READ_ONLY,
-        /** It surely is not prepared and never will be. */
+        /** The branch is definitely not prepared and never will be. */
         FAILED,
-        /** Anything else: an error or a time-out whose meaning is not certain. */
+        /** An error or a timeout left the result uncertain. */
         UNKNOWN
     }
 
     /**
-     * {@link BranchAction.CommitPrepared} or {@link BranchAction.CommitOnePhase} ended.
+     * {@link BranchAction.CommitPrepared} or {@link BranchAction.CommitOnePhase} completed.
      *
-     * @param certain whether the resource said that it committed; no error is ever read as success (rule P4)
+     * @param certain whether the resource confirmed the commit; an error is never treated as success (rule P4)
      * @param why the resource's error message, or null
      */
     record CommitEnded(boolean certain, @Nullable String why) implements BranchEvent {
 
-        /** Creates the event for a commit about which the resource said nothing. */
+        /** Creates the event without an error message. */
         public CommitEnded(boolean certain) {
             this(certain, null);
         }
     }
 
     /**
-     * {@link BranchAction.RollBackLive} or {@link BranchAction.RollBack} ended, well or badly: what it left behind shows
-     * in the tombstone's key.
+     * {@link BranchAction.RollBackLive} or {@link BranchAction.RollBack} completed, successfully or not. A branch that
+     * survived the rollback is detected later, because it still holds the tombstone's key.
      */
     record RollbackEnded() implements BranchEvent {}
 
-    /** {@link BranchAction.WriteTombstone} ended. */
+    /** {@link BranchAction.WriteTombstone} completed. */
     record TombstoneEnded(TombstoneResult result) implements BranchEvent {}
 
-    /** How the insertion of a tombstone ended (rule P2). */
+    /** The result of inserting a tombstone (rule P2). */
     enum TombstoneResult {
-        /** It stands, now or already before. */
+        /** The tombstone was inserted or already existed. */
         STANDS,
-        /** The branch is committed: its row has the key. */
+        /** The branch has committed, and its row occupies the key. */
         COMMITTED,
-        /** Some connection still holds the key: the branch lives, or is prepared. */
+        /** Another connection still holds the key, so the branch is live or prepared. */
         KEY_HELD,
-        /** It is not certain whether it was written. */
+        /** It is uncertain whether the tombstone was written. */
         UNKNOWN
     }
 
     /**
-     * {@link BranchAction.ReadFacts} ended.
+     * {@link BranchAction.ReadFacts} completed.
      *
-     * @param token token of the prepared branch where the resource kept it durably, else null
-     * @param calls calls of the prepared branch where the resource kept them durably, else null
-     * @param members the members that were written down with F4, else empty
+     * @param token the token of the prepared branch if the resource persisted it, otherwise null
+     * @param calls the call count of the prepared branch if the resource persisted it, otherwise null
+     * @param members the members stored with the commit decision (F4), otherwise an empty list
      */
     record FactsRead(
             Facts facts, @Nullable String token, @Nullable Integer calls, List<Member> members) implements BranchEvent {
@@ -147,61 +151,61 @@ public sealed interface BranchEvent {
             members = List.copyOf(members);
         }
 
-        /** Facts without a durable token and count, and without members. */
+        /** Creates the event without a token, a call count or members. */
         public static FactsRead of(Facts facts) {
             return new FactsRead(facts, null, null, List.of());
         }
     }
 
     /**
-     * The resource listed the branch as prepared when this instance started or scanned; parameters as in
-     * {@link FactsRead}. Ignored when the branch is known or at work here.
+     * The resource listed the branch as prepared at startup or during a recovery scan. The parameters are as in
+     * {@link FactsRead}. The event is ignored if this instance already knows the branch's state or is operating on it.
      */
     record FoundPrepared(@Nullable String token, @Nullable Integer calls) implements BranchEvent {}
 
-    /** A coordinator answered the look-up of this branch (per branch, not per transaction). */
+    /** A coordinator responded to an outcome lookup. The outcome applies to this branch, not to the transaction. */
     record OutcomeLearned(LookupOutcome outcome) implements BranchEvent {}
 
-    /** What a look-up answers about a branch. */
+    /** The result of an outcome lookup for a branch. */
     enum LookupOutcome {
         COMMITTED,
         ABORTED,
-        /** Not known at the node that was asked: ask again. */
+        /** The queried node does not know the outcome yet. The lookup must be retried. */
         PENDING,
-        /** At or below the horizon: nobody knows any more. */
+        /** The transaction is at or below the horizon, and no coordinator knows its outcome any more. */
         EXPIRED
     }
 
     /**
-     * All coordinators were asked for the outcome of this branch, one after the other, and none gave it.
+     * Every coordinator was queried in turn, and none returned the outcome of this branch.
      *
-     * @param anybodyAnswered whether one of them answered at all, with PENDING
+     * @param anybodyAnswered whether at least one coordinator was reachable and responded with PENDING
      */
     record NoFactLearned(boolean anybodyAnswered) implements BranchEvent {}
 
     /**
-     * A peer answered {@link BranchAction.AskPeers} (THREE_PHASE).
+     * A peer replied to {@link BranchAction.AskPeers} (THREE_PHASE).
      *
-     * @param term the term that the question named
+     * @param term the term given in the query
      */
     record PeerAnswered(long term, Reply.StateReported state) implements BranchEvent {}
 
     /**
-     * The branch has been pre-committed at this instance for twice the time for which a coordinator waits for others to
-     * pre-commit: whoever still can be told has been told.
+     * The branch has been pre-committed on this instance for twice the coordinator's PRE_COMMIT timeout. Every
+     * reachable member has received the decision by now.
      */
     record PatienceEnded() implements BranchEvent {}
 
     /**
-     * {@link BranchAction.WriteKnown} ended.
+     * {@link BranchAction.WriteKnown} completed.
      *
-     * @param durable whether it surely stands
+     * @param durable whether the decision is known to have been persisted
      */
     record KnownWritten(boolean durable) implements BranchEvent {}
 
-    /** The time of the transaction is up, by this process's steady clock. */
+    /** The transaction's deadline has passed, according to this process's monotonic clock. */
     record DeadlinePassed() implements BranchEvent {}
 
-    /** The transaction is at or below a horizon that the participant has stored durably (rule P7). */
+    /** The transaction is now at or below a horizon that the participant has persisted (rule P7). */
     record HorizonPassed() implements BranchEvent {}
 }

@@ -3,11 +3,10 @@ package io.assent.protocol.participant;
 import java.util.List;
 
 /**
- * What follows from one event.
+ * The result of processing a {@link BranchEvent}: the next state, and the actions that the caller must execute.
  *
- * @param next the branch after the event; the caller keeps it before it carries out the actions
- * @param actions what to do, in this order; at most one of them reports back ({@link BranchAction.Reporting}), and it is
- *     the last
+ * @param next the next state, which the caller must store before it executes the actions
+ * @param actions the actions in execution order; only the last one can be a {@link BranchAction.Reporting} action
  */
 public record BranchStep(ParticipantBranch next, List<BranchAction> actions) {
     public BranchStep {

@@ -17,13 +17,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a message does to a branch: one method for each row of table 1.7 (what the branch is), one case for each of its
- * columns (what it is told). A row that is not known is read from the facts first, and then the message is answered from
- * there.
+ * Handles a protocol message for a branch according to table 1.7.
+ *
+ * <p>Each row of the table (a branch state) is a method, and each column (a message type) is a case in that method. If
+ * the state is uncertain, the {@link Facts} are read first, and the message is then handled in the state that they
+ * show.
  */
 final class MessageTable {
 
-    /** Readings of the facts that must agree before "nothing is known of this branch" is believed (rule P4). */
+    /** The number of empty reads required before concluding that the resource has no trace of a branch (rule P4). */
     private static final int SCANS_TO_BELIEVE = 3;
 
     private final ParticipantBranch branch;
@@ -33,9 +35,11 @@ final class MessageTable {
     }
 
     /**
-     * A message arrives. Only PREPARE is judged by the term of its leader (rule P6): a deposed one must not collect votes.
-     * Its late COMMIT or ABORT is obeyed on purpose. It was sent after the outcome stood (L6), and an outcome never changes
-     * (I2): it is true, whoever tells it.
+     * Handles an incoming message.
+     *
+     * <p>Only PREPARE is checked against the highest known term, because a deposed leader must not collect votes
+     * (rule P6). A late COMMIT or ABORT from a deposed leader is deliberately obeyed: it was sent after the outcome was
+     * decided (L6), and an outcome never changes (I2).
      */
     BranchStep receive(Message message) {
         if (!message.transaction().equals(branch.transaction())
@@ -58,8 +62,9 @@ final class MessageTable {
     }
 
     /**
-     * A peer asks only where members pre-commit (rule T1); a commit that names no members is malformed. Where acceptors
-     * decide they alone are the authority, never the participant (Q7).
+     * Returns whether the message is invalid and must be ignored. PRE_COMMIT and peer queries (rule T1) require a
+     * protocol that pre-commits. COMMIT and PRE_COMMIT must list the members. One-phase commit is not allowed when
+     * acceptors decide the outcome (Q7).
      */
     private static boolean isNotForUs(Message message) {
         return switch (message) {
@@ -72,7 +77,7 @@ final class MessageTable {
         };
     }
 
-    /** To a branch that is no member, the commit of the transaction is an abort (rule L2). */
+    /** Converts COMMIT or PRE_COMMIT to ABORT if this branch is not a member of the decision (rule L2). */
     private Message meaningOf(Message message) {
         boolean tellsCommit = message instanceof Message.Commit || message instanceof Message.PreCommit;
         boolean member =
@@ -82,7 +87,7 @@ final class MessageTable {
                 : message;
     }
 
-    /** The answer from what the branch is. */
+    /** Handles the message according to the branch's current state. */
     BranchStep answer(PendingOperation operation, Message message) {
         return switch (branch.condition()) {
             case Unknown c -> branch.readFacts(operation, true);
@@ -94,12 +99,12 @@ final class MessageTable {
         };
     }
 
-    /** The answer when the facts hold nothing of the branch. */
+    /** Handles the message after a read found no trace of the branch in the resource. */
     BranchStep answerWithoutFacts(PendingOperation operation, Message message) {
         return branch.isInDoubt() ? gone(operation, message) : notVoted(operation, message);
     }
 
-    // The rows.
+    // One method per row of the table.
 
     private BranchStep notVoted(PendingOperation operation, Message message) {
         return switch (message) {
@@ -144,11 +149,11 @@ final class MessageTable {
         };
     }
 
-    /** The decision stands: whatever asks for anything else is late, or wrong. */
+    /** Handles a message after the commit decision was persisted. A conflicting message is either late or erroneous. */
     private BranchStep preCommitted(PendingOperation operation, PreCommitted known, Message message) {
         return switch (message) {
             case Message.Prepare m -> branch.vote(Vote.YES, null);
-            // Learned by a look-up, the decision names nobody yet.
+            // A decision that was learned from a lookup has no members yet, so store them now.
             case Message.PreCommit m -> known.members().isEmpty() ? branch.writeKnown(operation) : acknowledge();
             case Message.Commit m -> branch.commitPrepared(operation);
             case Message.CommitOnePhase m -> branch.note(Notice.ONE_PHASE_AFTER_PRE_COMMIT);
@@ -180,8 +185,10 @@ final class MessageTable {
     }
 
     /**
-     * It was prepared, and neither that nor how it ended can be seen. Who brings an outcome is obeyed; a fence asks for
-     * the tombstone, whose key tells all three ways of it apart; nothing is concluded from what cannot be seen.
+     * Handles a message for a branch that was prepared but has left no trace in the resource.
+     *
+     * <p>Nothing is concluded from the missing data. A message that carries an outcome is obeyed. A fencing INQUIRE
+     * attempts to write the tombstone, whose key reveals whether the branch is prepared, committed or rolled back.
      */
     private BranchStep gone(PendingOperation operation, Message message) {
         return switch (message) {
@@ -194,9 +201,12 @@ final class MessageTable {
         };
     }
 
-    // Cells that need more than a line.
+    // Table cells that need more than one line.
 
-    /** Whoever builds on the answer, a leader that fences or a peer, gets it when it cannot change any more. */
+    /**
+     * Handles INQUIRE for a branch that has not voted. A fencing leader or a peer will act on the reply, so the branch
+     * aborts first to make the reply final.
+     */
     private BranchStep inquiryBeforeVote(PendingOperation operation, Message.Inquire inquiry) {
         return inquiry.fence() || inquiry.from() != null
                 ? branch.abandon(operation, AbortTexts.FENCED)
@@ -213,9 +223,11 @@ final class MessageTable {
     }
 
     /**
-     * Writing work holds the key of the row, so that no branch of this transaction can have voted. Work declared
-     * read-only does not: a late copy of its call may have opened it beside a branch that is prepared or committed.
-     * Nothing is lost with it, and the facts tell of the other one.
+     * Handles COMMIT for a branch that has live, unprepared work.
+     *
+     * <p>Writing work holds the key of the branch row, so this participant cannot have voted and the message is an
+     * error. Read-only work does not hold the key, and a late duplicate of a call may have opened it next to a prepared
+     * or committed branch. It is safe to roll that work back and read the state of the other branch from the resource.
      */
     private BranchStep commitOfLiveWork(PendingOperation operation, Work work) {
         if (work.writing()) {
@@ -224,10 +236,10 @@ final class MessageTable {
         return work.running() ? branch.note(Notice.UNANSWERED) : branch.rollBackLive(operation);
     }
 
-    /** Told by a message, or found out by a look-up. */
+    /** Handles a commit outcome, from a message or a lookup, for a branch that has left no trace in the resource. */
     BranchStep commitWithoutFacts(PendingOperation operation) {
         if (branch.belowHorizon()) {
-            // What is left here is of no use any more: whoever committed it has forgotten it.
+            // The transaction has been forgotten, so any remaining live work is obsolete.
             return branch.rollBackLive(operation);
         }
         if (operation.emptyScans() < SCANS_TO_BELIEVE) {
@@ -239,7 +251,10 @@ final class MessageTable {
                 : nothing.branch.note(Notice.COMMIT_WITHOUT_FACTS);
     }
 
-    /** Who has forgotten in which terms it voted has no peers: members that an earlier leader named may not be those. */
+    /**
+     * Repeats a YES vote. If this instance does not know in which terms the branch voted, it still gains no peers,
+     * because an earlier leader may have listed different members.
+     */
     private BranchStep repeatedYes(Prepared condition, Message.Prepare prepare) {
         boolean known = condition.votedTerm() != Prepared.NOBODY;
         Prepared voted = new Prepared(condition.work(), condition.doubted(), known ? prepare.term() : Prepared.NOBODY);
@@ -247,8 +262,10 @@ final class MessageTable {
     }
 
     /**
-     * A rebuilt branch that does not know its work cannot say that it is the work meant (rule L8); not even to a message
-     * that names none, because it may have had a token, and then that message would have got NO from it.
+     * Returns whether the message refers to exactly this work (rule L8).
+     *
+     * <p>A recovered branch whose work is unknown never matches, even if the message has no token. The branch may have
+     * had a token before the restart, in which case it would have voted NO on the same message.
      */
     private static boolean isMeant(@Nullable Work work, @Nullable String token, @Nullable Integer calls) {
         return work != null && work.isMeantBy(token, calls);

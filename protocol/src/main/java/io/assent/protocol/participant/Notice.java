@@ -1,30 +1,33 @@
 package io.assent.protocol.participant;
 
-/** Something that is counted, and, where no order of true messages can lead to it, raised as an alert (rule P11). */
+/**
+ * An unusual event at a branch. Every notice is counted. A notice also raises an alert if no ordering of valid messages
+ * can explain it (rule P11).
+ */
 public enum Notice {
-    /** A PREPARE for a branch that committed: a late duplicate. */
+    /** PREPARE arrived for a committed branch. The message is a late duplicate. */
     LATE_PREPARE(false),
-    /** A PREPARE of an older term than one already seen (rule P6). */
+    /** PREPARE arrived with an older term than one already seen (rule P6). */
     STALE_TERM(false),
-    /** A message that came while an action was under way, or that makes no sense; it gets no reply. */
+    /** A message received no reply because it was invalid, an action was in progress, or the state was uncertain. */
     UNANSWERED(false),
-    /** A COMMIT for a branch that never voted. */
+    /** COMMIT arrived for a branch that never voted. */
     COMMIT_BEFORE_VOTE(true),
-    /** A COMMIT for a branch that is aborted. */
+    /** COMMIT arrived for an aborted branch. */
     COMMIT_AFTER_ABORT(true),
-    /** A COMMIT for a branch of which the resource, asked again and again, knows nothing. */
+    /** COMMIT arrived for a branch of which repeated reads found no trace in the resource. */
     COMMIT_WITHOUT_FACTS(true),
-    /** An ABORT for a branch that is committed. */
+    /** ABORT arrived for a committed branch. */
     ABORT_AFTER_COMMIT(true),
-    /** An ABORT for a branch that knows that the decision is commit. */
+    /** ABORT arrived for a branch that has persisted the commit decision. */
     ABORT_AFTER_PRE_COMMIT(true),
-    /** A COMMIT_ONE_PHASE for a branch that knows that the decision is commit. */
+    /** COMMIT_ONE_PHASE arrived for a branch that has persisted the commit decision. */
     ONE_PHASE_AFTER_PRE_COMMIT(true),
-    /** A PRE_COMMIT for a branch that has not voted YES. */
+    /** PRE_COMMIT arrived for a branch that has not voted YES. */
     PRE_COMMIT_BEFORE_VOTE(true),
-    /** A prepared branch whose outcome nobody knows any more: an operator decides. */
+    /** The outcome of a prepared branch has been forgotten. An operator must complete the branch. */
     EXPIRED_IN_DOUBT(true),
-    /** A prepared branch of a transaction that no coordinator known here has begun: nobody asks for its outcome. */
+    /** A prepared branch belongs to a transaction that no known coordinator began, so its outcome is not looked up. */
     FOREIGN_IN_DOUBT(true);
 
     private final boolean alert;
@@ -33,7 +36,7 @@ public enum Notice {
         this.alert = alert;
     }
 
-    /** Whether somebody has to look at it. */
+    /** Returns whether this notice needs an operator's attention. */
     public boolean isAlert() {
         return alert;
     }

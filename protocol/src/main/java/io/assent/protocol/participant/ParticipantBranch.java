@@ -18,26 +18,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One branch as one instance of its participant sees it: immutable, volatile, and replaced at every event. What must
- * outlive the process lives in the resource ({@link Facts}); after a restart every branch is {@link #unknown} again.
+ * The in-memory state of one branch on one participant instance. An instance of this record is immutable and is
+ * replaced on every event. State that must survive a restart is stored in the resource (see {@link Facts}); after a
+ * restart, every branch starts as {@link #unknown}.
  *
- * <p>The rules are those of presumed abort with durable votes (Mohan, Lindsay, Obermarck 1986), and a tombstone that
- * makes a late prepare or late work fail where an abort came first. A prepared branch never decides alone: it commits or
- * rolls back because a coordinator said so; under THREE_PHASE also because a peer knows the decision. A pre-committed one
- * may commit alone, because the decision stands.
+ * <p>The branch follows presumed abort with durable votes (Mohan, Lindsay, Obermarck 1986). In addition, an abort
+ * writes a tombstone, which makes a late prepare or late work fail. A prepared branch never decides on its own: it
+ * commits or rolls back when it learns the decision from a coordinator or, under THREE_PHASE, from a peer. A
+ * pre-committed branch may commit on its own, because the decision is final.
  *
- * <p>Here is what a branch can do; when it does what is in {@link ParticipantRole}.
+ * <p>This record provides the individual operations. {@link ParticipantRole} selects the operation for each event.
  *
- * @param transaction the transaction
- * @param participant the participant id, which is the branch id
- * @param condition what is known of the branch
- * @param operation what it is busy with, or null
- * @param seenTerm the highest term of a leader that was heard of, 0 at first (rule P6)
- * @param members the members that the leader of that term named, empty when unknown
+ * @param transaction the transaction id
+ * @param participant the participant id, which is also the branch id
+ * @param condition the known state of the branch
+ * @param operation the operation in progress, or null
+ * @param seenTerm the highest leader term seen so far, initially 0 (rule P6)
+ * @param members the members most recently listed by a leader, ignoring lists from stale terms; empty if unknown
  * @param overdue whether the deadline has passed
  * @param belowHorizon whether the transaction is at or below a horizon (rule P7)
- * @param why for people, why it can only roll back, or did; null as long as nothing stands against it. The first reason
- *     stays
+ * @param why the first human-readable reason why the branch must roll back or has rolled back, or null if there is none
  */
 public record ParticipantBranch(
         TransactionId transaction,
@@ -50,22 +50,26 @@ public record ParticipantBranch(
         boolean belowHorizon,
         @Nullable String why) {
 
-    /** How often one operation tries the same commit or rollback; a message then gets no reply and will come again. */
+    /**
+     * The maximum number of attempts at a commit or rollback within one operation. After that the message receives no
+     * reply, and its sender retries it.
+     */
     static final int TRIES = 3;
 
     public ParticipantBranch {
         members = List.copyOf(members);
     }
 
-    /** A branch of which this instance remembers nothing. */
+    /** Creates a branch about which this instance knows nothing. */
     public static ParticipantBranch unknown(TransactionId transaction, String participant, boolean belowHorizon) {
         return unknown(transaction, participant, belowHorizon, null);
     }
 
     /**
-     * A branch of which this instance remembers nothing but what stood against it.
+     * Creates a branch about which this instance knows only why it was rolled back.
      *
-     * @param why why it was rolled back here, or null; used for words alone, the facts are read all the same
+     * @param why the reason for the earlier rollback, or null; it is used only in messages, and the state is still read
+     *     from the resource
      */
     public static ParticipantBranch unknown(
             TransactionId transaction, String participant, boolean belowHorizon, @Nullable String why) {
@@ -74,32 +78,32 @@ public record ParticipantBranch(
     }
 
     /**
-     * What follows from an event.
+     * Processes an event and returns the next state with the actions to execute.
      *
-     * @throws IllegalStateException when the event is a report that this branch does not wait for, or work is requested
-     *     while a unit runs: the caller broke its contract
-     * @throws IllegalArgumentException when the message is for another branch
+     * @throws IllegalStateException if the caller breaks the contract by reporting a completion that the branch does
+     *     not expect, or by requesting work while a unit is running
+     * @throws IllegalArgumentException if the event is a message for another branch
      */
     public BranchStep on(BranchEvent event) {
         return new ParticipantRole(this).on(event);
     }
 
-    /** Whether it is prepared and waits for a decision: its outcome is to be looked up, again and again. */
+    /** Returns whether the branch is prepared and not yet completed. The caller must keep looking up its outcome. */
     public boolean isInDoubt() {
         return condition instanceof Prepared || condition instanceof PreCommitted;
     }
 
-    /** Whether the connection of the branch, if there is one, is still needed. */
+    /** Returns whether the branch's connection, if it has one, is still needed. */
     public boolean holdsConnection() {
         return operation != null || holdsLiveWork() || isInDoubt();
     }
 
-    /** Whether nothing is lost when this object is dropped: what counts is in the resource. */
+    /** Returns whether this object can be discarded because all relevant state is in the resource. */
     public boolean mayBeDropped() {
         return !holdsConnection();
     }
 
-    /** The live or prepared work, for the caller who names the branch to its initiator; null when there is none. */
+    /** Returns the live or prepared work, with which the caller identifies the branch to the initiator, or null. */
     public @Nullable Work work() {
         return condition.work();
     }
@@ -117,13 +121,16 @@ public record ParticipantBranch(
         return transaction.protocol();
     }
 
-    // What it begins to do. The report comes as an event.
+    // Operations that start an action. Its completion is reported as an event.
 
     BranchStep begin(PendingOperation next, BranchAction action) {
         return new BranchStep(with(condition, next), List.of(action));
     }
 
-    /** A call that runs may still be good: its end is waited for, and nothing is promised before (rule L8). */
+    /**
+     * Prepares the branch. If a unit of work is running, waits for it first, because it may still succeed and the vote
+     * must cover it (rule L8).
+     */
     BranchStep prepare(PendingOperation next) {
         return isRunning() ? awaitWork(next) : begin(next.at(Stage.PREPARING), new BranchAction.EndAndPrepare());
     }
@@ -134,7 +141,7 @@ public record ParticipantBranch(
                 : begin(next.at(Stage.COMMITTING_ONE_PHASE), new BranchAction.CommitOnePhase());
     }
 
-    /** A coordinator's word that the decision is commit: under THREE_PHASE it is first written down, for the peers. */
+    /** Acts on a coordinator's commit decision. Under THREE_PHASE, the decision is first persisted for the peers. */
     BranchStep obeyCommit(PendingOperation next) {
         return protocol().preCommits() ? writeKnown(next) : commitPrepared(next);
     }
@@ -154,8 +161,10 @@ public record ParticipantBranch(
     }
 
     /**
-     * A look-up does not tell for whom the decision is. Members that were heard of before a restart, or from an earlier
-     * leader, may be others; who names them to a peer lets that one commit outside the decision (rule T4).
+     * Returns the members to persist with the commit decision, or an empty list if they are not known for certain.
+     *
+     * <p>A lookup does not return the members, and a list received before a restart or from an earlier leader may
+     * differ from the decision. Reporting such a list could let a peer commit although it is not a member (rule T4).
      */
     List<Member> membersOfDecision(PendingOperation decided) {
         if (decided.cause() instanceof Asked asked) {
@@ -169,15 +178,15 @@ public record ParticipantBranch(
     }
 
     /**
-     * Rolls back and writes the tombstone, then answers (rule P2).
+     * Rolls back the branch and writes the tombstone before responding (rule P2).
      *
-     * @param reason for people, what stands against the branch
+     * @param reason a human-readable reason for the rollback
      */
     BranchStep abandon(PendingOperation next, String reason) {
         return because(reason).rollBack(next);
     }
 
-    /** While a unit runs, only its end is asked for: the connection is the unit's until then. */
+    /** Rolls back the branch. A running unit of work owns the connection, so it is cancelled and awaited first. */
     BranchStep rollBack(PendingOperation next) {
         if (isRunning()) {
             return awaitUnitEnd(next);
@@ -192,12 +201,17 @@ public record ParticipantBranch(
         return begin(next.at(Stage.ROLLING_BACK), new BranchAction.RollBackLive());
     }
 
-    /** Writes the tombstone alone: it fails on its key while the branch is prepared, and after it has committed. */
+    /**
+     * Writes the tombstone without rolling back. The insert fails on its key if the branch is prepared or committed.
+     */
     BranchStep bury(PendingOperation next) {
         return begin(next.at(Stage.WRITING_TOMBSTONE), new BranchAction.WriteTombstone());
     }
 
-    /** A message that comes while another one waits takes its place: it is of a newer leader, or asks for more. */
+    /**
+     * Defers an operation until the running unit ends. It replaces an operation that is already deferred, because the
+     * later message comes from a newer leader or supersedes the earlier request.
+     */
     private BranchStep awaitWork(PendingOperation next) {
         return operation == null || operation.stage() == Stage.AWAITING_WORK
                 ? with(condition, next.at(Stage.AWAITING_WORK)).say()
@@ -213,7 +227,7 @@ public record ParticipantBranch(
                 : note(Notice.UNANSWERED);
     }
 
-    // What it says. The branch stays as it is.
+    // Replies and notices.
 
     BranchStep say(BranchAction... actions) {
         return new BranchStep(this, List.of(actions));
@@ -240,34 +254,36 @@ public record ParticipantBranch(
         return with(condition, null).unanswered(given.cause());
     }
 
-    /** Nothing is certain now; what asked will ask again. */
+    /** Ends an operation whose result is uncertain. The sender of a message is expected to retry. */
     BranchStep unanswered(Cause cause) {
         return switch (cause) {
             case Asked asked when asked.message() instanceof Message.Inquire -> state(BranchState.UNKNOWN, List.of());
             case Asked asked -> note(Notice.UNANSWERED);
             case VoteAsked asked -> say(new BranchAction.ReportVote(Vote.NO));
-            default -> say(); // Nobody waits for an answer.
+            default -> say(); // No caller is waiting for a response.
         };
     }
 
-    /** The transaction is at or below a horizon, and nothing of it is left (rule P7). */
+    /** Ends an operation for a transaction that is at or below a horizon and has left no trace (rule P7). */
     BranchStep expired(Cause cause) {
         ParticipantBranch gone = with(new Unknown(null), null);
         return switch (cause) {
             case Asked asked -> gone.reply(new Reply.Expired(transaction, participant));
             case VoteAsked asked -> gone.say(new BranchAction.ReportVote(Vote.NO));
-            default -> gone.say(); // Nobody waits for an answer.
+            default -> gone.say(); // No caller is waiting for a response.
         };
     }
 
-    // What changes.
+    // Copy methods.
 
     ParticipantBranch with(BranchCondition newCondition, @Nullable PendingOperation newOperation) {
         return new ParticipantBranch(
                 transaction, participant, newCondition, newOperation, seenTerm, members, overdue, belowHorizon, why);
     }
 
-    /** What was certain of it is not any more; {@code unprepared} is the work that it may still have. */
+    /**
+     * Marks the state as uncertain. {@code unprepared} is the work that a branch that is not in doubt may still hold.
+     */
     ParticipantBranch doubted(@Nullable Work unprepared) {
         BranchCondition uncertain = switch (condition) {
             case Prepared c -> new Prepared(c.work(), true, c.votedTerm());
@@ -277,12 +293,12 @@ public record ParticipantBranch(
         return with(uncertain, operation);
     }
 
-    /** Remembers why it can only roll back. */
+    /** Records the reason for a rollback, unless one is already recorded. */
     ParticipantBranch because(String reason) {
         return why != null ? this : explained(reason);
     }
 
-    /** What stood against an earlier branch of the transaction does not count for the one that is opened. */
+    /** Clears the rollback reason, which belongs to an earlier attempt and does not apply to the current branch. */
     ParticipantBranch afresh() {
         return explained(null);
     }
@@ -292,7 +308,7 @@ public record ParticipantBranch(
                 transaction, participant, condition, operation, seenTerm, members, overdue, belowHorizon, newWhy);
     }
 
-    /** Remembers the leader's term, and the members that a leader of the highest term names. */
+    /** Records a leader's term, and its member list unless a higher term has been seen. */
     ParticipantBranch heard(long term, List<Member> named) {
         List<Member> known = named.isEmpty() || term < seenTerm ? members : named;
         long highest = Math.max(term, seenTerm);

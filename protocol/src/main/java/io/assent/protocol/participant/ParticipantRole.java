@@ -22,9 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event does to a branch; every event comes in here. A message is judged by {@link MessageTable}, a wish of the
- * business method's side by {@link WorkEvents}. What they begin, {@link ParticipantBranch} names; its reports come back
- * here and lead on, until whoever asked is answered. Lives as long as one event.
+ * Dispatches every {@link BranchEvent} and computes the branch's next step.
+ *
+ * <p>Protocol messages are delegated to {@link MessageTable}, and requests from application code to {@link WorkEvents}.
+ * Both start operations that {@link ParticipantBranch} defines. The completion events of those operations return to
+ * this class, which continues each operation until its caller has a response. An instance is used for a single event.
  */
 final class ParticipantRole {
 
@@ -65,7 +67,7 @@ final class ParticipantRole {
         };
     }
 
-    /** The operation whose report this is. */
+    /** Returns the pending operation, after checking that it is in one of the stages that expect the current event. */
     private PendingOperation operationAt(Stage... stages) {
         PendingOperation operation = branch.operation();
         if (operation == null || !List.of(stages).contains(operation.stage())) {
@@ -74,7 +76,7 @@ final class ParticipantRole {
         return operation;
     }
 
-    // Time and horizons.
+    // Deadlines and horizons.
 
     private BranchStep deadlinePassed() {
         branch = branch.outOfTime();
@@ -83,7 +85,7 @@ final class ParticipantRole {
             return busy.stage() == Stage.AWAITING_WORK ? branch.abandon(busy, AbortTexts.TIME_IS_UP) : branch.say();
         }
         if (!branch.holdsLiveWork() || branch.isRunning()) {
-            return branch.say(); // What is prepared never decides alone, however late it is.
+            return branch.say(); // A prepared branch never decides on its own, even after the deadline.
         }
         PendingOperation alone = PendingOperation.of(new Alone());
         return branch.condition() instanceof Working
@@ -104,7 +106,7 @@ final class ParticipantRole {
                 : branch.say();
     }
 
-    // What a branch in doubt finds out by itself.
+    // Recovery of in-doubt branches.
 
     private BranchStep foundPrepared(BranchEvent.FoundPrepared found) {
         return branch.operation() == null && branch.condition() instanceof Unknown
@@ -131,8 +133,8 @@ final class ParticipantRole {
     }
 
     /**
-     * What is told by a look-up or a peer. That the decision is commit is not yet the word to show it where others may not
-     * know of it. When no coordinator can still be waiting for them, it is.
+     * Acts on an outcome that was learned from a lookup or a peer. A pre-committed branch does not commit while other
+     * members may still be unaware of the decision. It waits until no coordinator can still be waiting for them.
      */
     private BranchStep obey(PendingOperation operation, boolean committed) {
         return switch (branch.condition()) {
@@ -147,7 +149,7 @@ final class ParticipantRole {
         };
     }
 
-    /** Another instance may have learned what this one does not know, so the facts are read before anything is done. */
+    /** Handles a failed lookup by reading the facts first, because another instance may have learned the decision. */
     private BranchStep noFactLearned(boolean anybodyAnswered) {
         return branch.operation() == null
                         && branch.isInDoubt()
@@ -156,7 +158,10 @@ final class ParticipantRole {
                 : branch.say();
     }
 
-    /** Who knows the decision may act on it; who does not asks the peers, and decides nothing (rules T1, T2). */
+    /**
+     * Continues when no coordinator supplies the outcome. A pre-committed branch may commit. A prepared branch may
+     * query its peers, but never decides on its own (rules T1, T2).
+     */
     private BranchStep leftAlone(PendingOperation operation, boolean anybodyAnswered) {
         return switch (branch.condition()) {
             case PreCommitted c when c.patienceEnded() || !anybodyAnswered -> branch.commitPrepared(operation);
@@ -169,15 +174,17 @@ final class ParticipantRole {
         List<Member> peers = branch.members().stream()
                 .filter(member -> !member.participant().equals(branch.participant()))
                 .toList();
-        // Another term: a later leader is at work, or who took part when it voted is not known here.
+        // If the terms differ, a later leader is active or the members at the time of the vote are unknown.
         return votedTerm != branch.seenTerm() || peers.isEmpty()
                 ? branch.say()
                 : branch.say(new BranchAction.AskPeers(peers, votedTerm));
     }
 
     /**
-     * What a peer knows counts only for a branch that is in the decision (rule T4); what it does not know, not at all. An
-     * answer to a question about other members than those of the present leader counts for nothing.
+     * Acts on the state that a peer reported.
+     *
+     * <p>A commit counts only if this branch is a member of the decision (rule T4), and a peer that is uncertain proves
+     * nothing. The reply is ignored if the query used the member list of a term other than the latest known one.
      */
     private BranchStep peerAnswered(long term, Reply.StateReported peer) {
         boolean counts = branch.operation() == null
@@ -205,9 +212,12 @@ final class ParticipantRole {
                 : branch.say();
     }
 
-    // Reports.
+    // Completion events.
 
-    /** What waits for the unit goes on when the work is whole; otherwise the branch is rolled back, and then it is answered. */
+    /**
+     * Handles the end of a unit of work. If the work can still commit, the deferred operation resumes. Otherwise the
+     * branch is rolled back before that operation responds.
+     */
     private BranchStep unitEnded(BranchEvent.UnitEnded report) {
         Work work = branch.work();
         if (work == null || !work.running()) {
@@ -222,7 +232,7 @@ final class ParticipantRole {
         return waiting != null ? resume(waiting) : branch.say();
     }
 
-    /** What keeps the work from going on now that the unit has ended; null when nothing does. */
+    /** Returns the reason why the branch must roll back now that the unit has ended, or null if it can continue. */
     private @Nullable String obstacleTo(BranchEvent.UnitEnded report) {
         if (branch.why() != null) {
             return branch.why();
@@ -257,7 +267,7 @@ final class ParticipantRole {
                 : branch.say(new BranchAction.ReportVote(vote));
     }
 
-    /** No error is read as success or failure: the facts tell (rule P4). */
+    /** Handles the end of a commit. An error proves neither success nor failure, so the facts are read (rule P4). */
     private BranchStep commitEnded(BranchEvent.CommitEnded report, PendingOperation operation) {
         if (report.certain()) {
             return settled(
@@ -269,27 +279,27 @@ final class ParticipantRole {
         return branch.doubted(branch.work()).readFacts(operation, false);
     }
 
-    /** What is written down stands, or the facts tell whether it does. */
+    /** Continues after the commit decision was persisted, or reads the facts if the result is uncertain. */
     private BranchStep knownWritten(boolean durable, PendingOperation operation) {
         return durable
                 ? settled(preCommitted(branch.membersOfDecision(operation)), operation)
                 : branch.doubted(null).readFacts(operation, false);
     }
 
-    /** Whether the branch is gone is for the facts to tell from now on; YES is not repeated from memory. */
+    /** Continues after a rollback. The state is now uncertain, so a YES vote is never repeated from memory. */
     private BranchStep rollbackEnded(PendingOperation operation) {
         branch = branch.doubted(null);
         if (branch.belowHorizon()) {
             return branch.expired(operation.cause());
         }
-        // What is told to commit buries nothing: another branch than the one that was rolled back is meant.
+        // A COMMIT refers to a different branch than the work that was rolled back, so do not write a tombstone.
         return operation.obeysCommit() ? branch.readFacts(operation, false) : branch.bury(operation);
     }
 
     private BranchStep tombstoneEnded(BranchEvent.TombstoneResult result, PendingOperation operation) {
         return switch (result) {
             case STANDS -> settled(new Aborted(), operation);
-            // What was written down before the commit is read, if anything was.
+            // Under THREE_PHASE, read the members that may have been persisted before the commit.
             case COMMITTED ->
                 branch.protocol().preCommits()
                         ? branch.readFacts(operation, false)
@@ -330,9 +340,9 @@ final class ParticipantRole {
         return new PreCommitted(branch.work(), members, false, waited);
     }
 
-    // How an operation goes on after a report.
+    // Resuming an operation after a completion event.
 
-    /** The condition is certain now: whatever the operation was, its cause is answered from there. */
+    /** Stores a state that is now certain, and resumes the operation's original request from that state. */
     private BranchStep settled(BranchCondition condition, PendingOperation operation) {
         branch = (condition instanceof Aborted ? branch : branch.afresh()).with(condition, null);
         return resume(operation);
@@ -345,11 +355,11 @@ final class ParticipantRole {
             case VoteAsked c -> branch.say(new BranchAction.ReportVote(branch.isInDoubt() ? Vote.YES : Vote.NO));
             case LeftAlone left -> leftAlone(operation, left.anybodyAnswered());
             case Expired c when branch.isInDoubt() -> branch.note(Notice.EXPIRED_IN_DOUBT);
-            default -> branch.say(); // Nobody waits for an answer.
+            default -> branch.say(); // No caller is waiting for a response.
         };
     }
 
-    /** The facts hold nothing of this branch. */
+    /** Continues an operation after a read found no trace of the branch in the resource. */
     private BranchStep foundNothing(PendingOperation operation) {
         branch = branch.with(branch.condition(), null);
         if (branch.belowHorizon() && !branch.holdsLiveWork()) {

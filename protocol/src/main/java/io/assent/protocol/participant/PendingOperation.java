@@ -3,22 +3,22 @@ package io.assent.protocol.participant;
 import io.assent.protocol.message.Message;
 
 /**
- * What a branch is busy with: one message or request, from its arrival to its answer.
+ * The operation that a branch is executing for one message or request, from its arrival until the response.
  *
- * @param stage which report it waits for
- * @param cause what it is done for
- * @param tries how often the same commit or rollback was tried
- * @param emptyScans how many readings of the facts in a row found nothing (rule P4)
+ * @param stage the step whose completion the operation is waiting for
+ * @param cause the message or request that started the operation
+ * @param tries the number of commit or rollback attempts so far
+ * @param emptyScans the number of reads of the facts that found nothing during this operation (rule P4)
  */
 public record PendingOperation(Stage stage, Cause cause, int tries, int emptyScans) {
 
-    /** Which report a pending operation waits for. */
+    /** The step whose completion a pending operation is waiting for. */
     public enum Stage {
         CONSIDERED,
         OPENING,
-        /** The unit that runs will end and may be good: the operation goes on then. */
+        /** A unit of work is running and may succeed. The operation resumes when the unit ends. */
         AWAITING_WORK,
-        /** The unit that runs was cancelled: the branch is rolled back when it has ended. */
+        /** The running unit of work was cancelled. The branch is rolled back when the unit ends. */
         AWAITING_UNIT_END,
         READING_FACTS,
         PREPARING,
@@ -29,28 +29,34 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
         WRITING_TOMBSTONE
     }
 
-    /** What a pending operation is done for, and so who is answered at its end. */
+    /** The trigger of an operation, which determines who receives the response. */
     public sealed interface Cause {}
 
-    /** A message, which gets a reply. */
+    /** A protocol message that expects a reply. */
     public record Asked(Message message) implements Cause {}
 
-    /** Work that waits for its grant. */
+    /** A unit of work that is waiting for permission to run. */
     public record WorkAsked(boolean newCall, boolean writing) implements Cause {}
 
-    /** The vote for the answer of a call. */
+    /** A request for the vote, to be returned in the response to a business call. */
     public record VoteAsked() implements Cause {}
 
-    /** A look-up told the outcome; nobody is answered. */
+    /** An outcome that was learned from a lookup or a peer. No response is needed. */
     public record Learned(boolean committed) implements Cause {}
 
-    /** No coordinator gives the outcome: what is known here, or at a peer, may end the branch; nobody is answered. */
+    /**
+     * A lookup in which no coordinator supplied the outcome. The branch may still complete based on its own state or a
+     * peer's. No response is needed.
+     */
     public record LeftAlone(boolean anybodyAnswered) implements Cause {}
 
-    /** The branch gives up by itself; nobody is answered. */
+    /** The branch's own decision to abort unprepared work. No response is needed. */
     public record Alone() implements Cause {}
 
-    /** Nobody knows the outcome any more: is the branch still prepared, or has another instance finished it? */
+    /**
+     * The expiry of the outcome, which prompts a check of whether the branch is still prepared or another instance has
+     * completed it.
+     */
     public record Expired() implements Cause {}
 
     static PendingOperation of(Cause cause) {
@@ -69,17 +75,20 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
         return new PendingOperation(stage, cause, tries, emptyScans + 1);
     }
 
-    /** Whether it waits for the end of the unit that runs, so that messages are taken meanwhile. */
+    /** Returns whether the operation is waiting for the running unit of work. Messages are accepted in the meantime. */
     public boolean awaitsUnit() {
         return stage == Stage.AWAITING_WORK || stage == Stage.AWAITING_UNIT_END;
     }
 
-    /** Whether a coordinator's COMMIT is what it has to answer. */
+    /** Returns whether the operation was started by a COMMIT message. */
     boolean obeysCommit() {
         return cause instanceof Asked asked && asked.message() instanceof Message.Commit;
     }
 
-    /** Whether it stands on a decision to abort, so that the prepared branch too is rolled back, whoever prepared it. */
+    /**
+     * Returns whether the operation carries out an abort decision. If so, a prepared branch is rolled back too,
+     * regardless of which instance prepared it.
+     */
     boolean obeysAbort() {
         return cause instanceof Asked asked && asked.message() instanceof Message.Abort
                 || cause instanceof Learned learned && !learned.committed();

@@ -1,15 +1,18 @@
 package io.assent.protocol.participant;
 
-/** Why work is refused; the caller of the business method gets the problem of the same name. */
+/** The reason why a unit of work is rejected. The business method's caller receives the matching problem type. */
 public enum Refusal {
-    /** {@code branch-prepared}: the branch has voted, it takes no more work. */
+    /** {@code branch-prepared}: the branch has voted and accepts no more work. */
     BRANCH_PREPARED,
-    /** {@code transaction-over}: committed, aborted, rolling back, out of time, or at or below a horizon. */
+    /**
+     * {@code transaction-over}: the branch has ended or is rolling back, or the transaction has timed out or is at or
+     * below a horizon.
+     */
     TRANSACTION_OVER,
-    /** {@code branch-elsewhere}: another instance on the same database holds the branch. */
+    /** {@code branch-elsewhere}: another instance that uses the same database holds the branch. */
     BRANCH_ELSEWHERE,
-    /** {@code branch-lost}: the live branch that the caller knows by its token is gone. */
+    /** {@code branch-lost}: the live branch identified by the caller's token no longer exists. */
     BRANCH_LOST,
-    /** The resource could not begin the work now. */
+    /** The resource is currently unable to begin the work. */
     UNAVAILABLE
 }

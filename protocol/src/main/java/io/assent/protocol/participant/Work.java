@@ -3,16 +3,17 @@ package io.assent.protocol.participant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of a live branch, as rule L8 compares it: the branch that commits is the branch that worked.
+ * Describes the work done in a live branch. Rule L8 compares it with the initiator's view, to ensure that the branch
+ * that commits is the one that did the work.
  *
- * @param token random name of this live branch; null where no work can be lost by a restart
- * @param calls how many business calls have begun in it
- * @param writing whether its row (F2) was inserted, so that its commit can be proved
- * @param running whether a unit of work is running in it now
+ * @param token the random identifier of this live branch, or null if the resource cannot lose work in a restart
+ * @param calls the number of business calls that have started in the branch
+ * @param writing whether the branch row (F2) was inserted, which makes a commit provable
+ * @param running whether a unit of work is currently running
  */
 public record Work(@Nullable String token, int calls, boolean writing, boolean running) {
 
-    /** Whether a message with this token and number of answered calls speaks of exactly this work (rule L8). */
+    /** Returns whether a message with the given token and call count refers to exactly this work (rule L8). */
     boolean isMeantBy(@Nullable String otherToken, @Nullable Integer otherCalls) {
         if (token == null) {
             return otherToken == null && (otherCalls == null || otherCalls == calls);

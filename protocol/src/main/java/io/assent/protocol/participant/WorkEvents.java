@@ -14,7 +14,7 @@ import io.assent.protocol.participant.PendingOperation.VoteAsked;
 import io.assent.protocol.participant.PendingOperation.WorkAsked;
 import java.util.stream.Stream;
 
-/** What the business method's side asks of a branch: to work in it, to vote, or to give it up. */
+/** Handles requests from application code to run work in a branch, to vote early, or to abandon the branch. */
 final class WorkEvents {
 
     private final ParticipantBranch branch;
@@ -60,7 +60,10 @@ final class WorkEvents {
         return branch.begin(operation.at(Stage.OPENING), new BranchAction.BeginWork(open, writing));
     }
 
-    /** Work that is declared read-only is believed only where a branch may end with READ_ONLY (rule P3). */
+    /**
+     * Returns whether to treat the unit as writing. A read-only declaration is honoured only if the protocol allows
+     * READ_ONLY votes (rule P3).
+     */
     private boolean isWriting(BranchEvent.WorkRequested request) {
         return request.writing() || !branch.protocol().allowsShortcuts();
     }
@@ -76,7 +79,7 @@ final class WorkEvents {
         return branch.with(new Working(work), null).say(new BranchAction.GrantWork());
     }
 
-    /** A branch that was open and cannot go on as asked is rolled back: its call will not do what it should. */
+    /** Rejects a unit of work that could not begin. An open branch is rolled back, since its work is now incomplete. */
     BranchStep workNotBegun(Obstacle obstacle) {
         BranchAction refusal = new BranchAction.RefuseWork(
                 switch (obstacle) {
@@ -93,7 +96,7 @@ final class WorkEvents {
         ParticipantBranch left = obstacle == Obstacle.FORGOTTEN ? branch.forgottenElsewhere() : branch;
         BranchCondition found = switch (obstacle) {
             case TOMBSTONE -> new Aborted();
-            // What was written down before the commit is read when somebody asks.
+            // Under THREE_PHASE, leave the state unknown so that the persisted members are read when they are needed.
             case COMMITTED -> branch.protocol().preCommits() ? new Unknown(null) : new Committed();
             case KEY_HELD, FORGOTTEN, FAILED -> new Unknown(null);
         };

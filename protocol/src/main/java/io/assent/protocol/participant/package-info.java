@@ -1,4 +1,7 @@
-/** The participant's role: what one branch does with work, messages, outcomes and a restart, as a pure function. */
+/**
+ * The participant's state machine: a pure function that defines how one branch reacts to work, protocol messages,
+ * outcomes and restarts.
+ */
 @NullMarked
 package io.assent.protocol.participant;
 
