@@ -23,22 +23,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's role for one transaction under two-phase commit with presumed abort (Mohan, Lindsay, Obermarck 1986)
- * over a replicated log: an immutable state, and {@link #on} that leads from one to the next. It knows no clock, no
- * thread and no disk. What is said to participants is computed by {@link #owed} from the fact that stands in the log,
- * so that sending first, sending again, and going on after a change of leader are the same thing.
+ * The leader's state machine for one transaction that uses two-phase commit with presumed abort (Mohan, Lindsay,
+ * Obermarck 1986) over a replicated log.
  *
- * @param origin what never changes
- * @param phase how far the leader is
- * @param members who takes part, with the votes handed over or collected so far; frozen once commit is asked
- * @param dispatched whether any record of it was handed to the log, whatever became of that record
- * @param enlistmentsLost whether an earlier leader took enlistments with it
- * @param inquiring whether the only member of a one-phase commit is asked what it did, not told to commit
- * @param settled whether it may leave the leader's table (L7)
- * @param fact what stands in the log about its outcome, or null while nothing does
- * @param reason why it aborts; once set it never commits (abortFlag of the rules); null otherwise
- * @param decidedAt milliseconds since 1970, 0 while undecided
- * @param progress who has confirmed what
+ * <p>An instance is an immutable state, and {@link #on} computes the next one without using a clock, threads or I/O.
+ * {@link #owed} derives the outgoing messages from the state and from the result that the log returned, so a first
+ * send, a retry and a new leader's resend share one code path.
+ *
+ * @param origin the transaction's fixed attributes
+ * @param phase the current phase
+ * @param members the members and the votes received so far; frozen once commit is requested
+ * @param dispatched whether any record for the transaction was submitted to the log, whether or not it was applied
+ * @param enlistmentsLost whether enlistments may have been lost with an earlier leader
+ * @param inquiring whether the only member of a one-phase commit is sent INQUIRE instead of COMMIT_ONE_PHASE
+ * @param settled whether the transaction can be removed from the leader's table (L7)
+ * @param fact the outcome or one-phase delegation according to the log, or null if there is none yet; in the RECORDING
+ *     phase, the outcome that the only member reported
+ * @param reason the abort reason, or null; once it is set, this leader never proposes commit
+ * @param decidedAt the decision time in epoch milliseconds, or 0 while undecided
+ * @param progress the acknowledgements and heuristic outcomes received after the decision
  */
 public record TwoPhaseCoordinator(
         Origin origin,
@@ -58,7 +61,10 @@ public record TwoPhaseCoordinator(
         members = List.copyOf(members);
     }
 
-    /** A new transaction (L1: only of a ready leader, in its own term). A keyed one is in the log from the start. */
+    /**
+     * Begins a transaction. Only a ready leader may call this, for its own term (L1). The transaction is written to the
+     * log immediately if it has an idempotency key or uses {@link IntentLog#BEGIN}.
+     */
     public static Step begin(Origin origin) {
         boolean inLog = origin.key() != null || origin.intent() == IntentLog.BEGIN;
         TwoPhaseCoordinator begun = new TwoPhaseCoordinator(
@@ -67,23 +73,23 @@ public record TwoPhaseCoordinator(
     }
 
     /**
-     * Takes over what a new leader finds in its applied state (table 1.3).
+     * Takes over an open transaction that a new leader found in its applied state (table 1.3).
      *
-     * @param origin with the new leader's term, and the record's times
+     * @param origin the new leader's term, together with the times from the log record
      */
     public static Step takeOver(OpenTransaction found, Origin origin) {
         List<Member> known = found.members() == null ? List.of() : found.members();
         LogRecord.Adopted claim = new LogRecord.Adopted(origin.id());
         if (found.phase() != OpenTransaction.Phase.ENROLLED) {
-            // No claim is written: the log would only answer what stands (G5), and that is known.
+            // Skip the ADOPT record. The log would only return the current state (G5), which is already known.
             return adopting(found, origin, known).on(new CoordinatorEvent.Applied(claim, found.standing(), found), 0);
         }
         if (known.stream().anyMatch(m -> m.vote() == Vote.NO)) {
-            // The earlier leader took an enlistment with it that a commit must not lack.
+            // A NO vote marks an enlistment that only the earlier leader knew about. Committing without it is unsafe.
             AbortReason lost = AbortReason.of(AbortReason.Code.COORDINATOR_LOST);
             return adopting(found, origin, List.of()).on(new CoordinatorEvent.AbortRequested(lost), 0);
         }
-        // A YES was given to another leader; it is asked for again (L3). Who left read-only is not.
+        // YES votes were given to another leader and must be collected again (L3). READ_ONLY voters have already ended.
         List<Member> asked = known.stream()
                 .map(m -> m.vote() == Vote.READ_ONLY ? m : m.withVote(null))
                 .toList();
@@ -127,13 +133,16 @@ public record TwoPhaseCoordinator(
         }
         return switch (phase) {
             case PREPARING -> toEach(m -> m.vote() == null, this::prepare);
-            // Aborted from memory: nothing of it was ever dispatched, so nobody else can decide it.
+            // No record was ever submitted, so no other leader can decide the transaction and ABORT is safe to send.
             case ABORTING -> aborts();
             default -> List.of();
         };
     }
 
-    /** What a fact of the log owes: COMMIT, and ABORT of a dispatched transaction, are made here alone (L6). */
+    /**
+     * Returns the messages that a log result requires. COMMIT, and ABORT for a transaction that was submitted to the
+     * log, are produced only here (L6).
+     */
     private List<Message> owed(ApplyResult standing) {
         if (standing == Known.COMMITTED) {
             return toEach(
@@ -170,7 +179,7 @@ public record TwoPhaseCoordinator(
         return progress.acknowledged().contains(m.participant());
     }
 
-    /** Without a stream, which at every step would cost more than the messages. */
+    /** Creates a message for each matching member. A stream would cost more than the messages on this hot path. */
     private List<Message> toEach(Predicate<Member> concerned, Function<Member, Message> message) {
         List<Message> messages = new ArrayList<>(members.size());
         for (Member m : members) {

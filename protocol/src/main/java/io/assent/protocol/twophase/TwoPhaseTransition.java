@@ -27,12 +27,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event does to the role (table 1.2): a scratch copy of its state, the records to write, and the way from the
- * votes through the log to the last acknowledgement. It lives as long as {@link TwoPhaseCoordinator#on}.
+ * Computes one transition of a {@link TwoPhaseCoordinator} (table 1.2), covering everything from vote collection to the
+ * last acknowledgement.
+ *
+ * <p>An instance holds a mutable copy of the state and collects the records to append. It is used for a single call of
+ * {@link TwoPhaseCoordinator#on}.
  */
 final class TwoPhaseTransition {
 
-    /** The calls of a branch that its participant enlists itself, because its answer may not name it to the initiator. */
+    /** The call count of a branch that enlists itself because its response may not identify it to the initiator. */
     private static final Integer SEEN_BY_NOBODY = 0;
 
     private final TwoPhaseCoordinator before;
@@ -75,7 +78,7 @@ final class TwoPhaseTransition {
             case CoordinatorEvent.Applied e -> applied(e.record(), e.fact(), e.standing());
             case CoordinatorEvent.Looked e -> looked(e.standing());
             case CoordinatorEvent.Resolved e -> confirm(Confirmation.ofOperator(before, e, true));
-            case CoordinatorEvent.Consulted e -> {} // Only the log decides here.
+            case CoordinatorEvent.Consulted e -> {} // This protocol sends no replica requests.
         }
         return step();
     }
@@ -96,14 +99,14 @@ final class TwoPhaseTransition {
         return Step.between(before, next, append, refusal);
     }
 
-    // Until the votes are there.
+    // Enlistment and vote collection.
 
     private void enlist(Member member) {
         takePart(Participation.enlist(before, member));
         if (refusal == null && dispatched && SEEN_BY_NOBODY.equals(member.calls())) {
-            // The commit is checked against what this leader remembers. A later one, which finds the transaction in the
-            // log, must not go on without a branch of which perhaps nobody else knows, so the log gets a member that
-            // refuses: no branch has its token.
+            // A commit request is checked against enlistments that exist only in this leader's memory. A later leader
+            // that finds the transaction in the log must not commit without this branch, which the initiator may not
+            // know about. Log a placeholder member that votes NO and whose token matches no branch.
             Member refusing = member.withWork("none", SEEN_BY_NOBODY).withVote(Vote.NO);
             dispatch(before.origin().enrolled(List.of(refusing)));
         }
@@ -125,7 +128,7 @@ final class TwoPhaseTransition {
 
     private void freeze(@Nullable List<CommitMember> branches) {
         if (branches == null && enlistmentsLost) {
-            // What was enlisted since is not all of it.
+            // The enlisted members are incomplete, because those from before the leader change were lost.
             abort(AbortReason.of(AbortReason.Code.COORDINATOR_LOST));
             return;
         }
@@ -160,7 +163,7 @@ final class TwoPhaseTransition {
             abort(asked.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
             refusal = RequestRefusal.ALREADY_COMMITTED;
-        } // Else it aborts anyway, or only the log can answer (L4).
+        } // Otherwise the transaction is already aborting, or only the log can determine the outcome (L4).
     }
 
     private void timer(CoordinatorEvent.TimerFired fired) {
@@ -198,7 +201,10 @@ final class TwoPhaseTransition {
         }
     }
 
-    /** All have voted, and none of them NO: the commit is handed to the log. Else the missing votes are asked for. */
+    /**
+     * Submits the commit decision and returns true if every member has voted. Otherwise enters the PREPARING phase to
+     * collect the missing votes. The caller must already have handled any NO vote.
+     */
     private boolean decideIfAllVoted() {
         if (members.stream().anyMatch(m -> m.vote() == null)) {
             phase = Phase.PREPARING;
@@ -226,13 +232,13 @@ final class TwoPhaseTransition {
         append.add(record);
     }
 
-    // One-phase commit: the only member decides, and tells.
+    // One-phase commit: the only member decides and reports the outcome.
 
     private void delegated(@Nullable OpenTransaction standing) {
         if (phase == Phase.RECORDING || phase == Phase.DELEGATED) {
             return;
         }
-        // Another leader may have told the member to commit; only who dispatched the record knows that nobody did.
+        // Query first unless this leader submitted the record, since another leader may already have requested commit.
         inquiring = phase != Phase.DELEGATING;
         members = standing == null || standing.members() == null ? members : standing.members();
         fact = Known.ONE_PHASE;
@@ -243,7 +249,7 @@ final class TwoPhaseTransition {
         switch (state) {
             case COMMITTED -> record(Outcome.COMMITTED, null);
             case ABORTED -> record(Outcome.ABORTED, null);
-            case PREPARED -> inquiring = false; // It is told to commit.
+            case PREPARED -> inquiring = false; // Send COMMIT_ONE_PHASE next.
             case NOT_VOTED, PRE_COMMITTED, UNKNOWN -> {}
         }
     }
@@ -255,7 +261,7 @@ final class TwoPhaseTransition {
         dispatch(new LogRecord.OnePhaseResult(before.id(), outcome, now));
     }
 
-    /** The only member's outcome is known; {@code words} are its own, for people. */
+    /** Adopts the outcome of the only member. {@code words} is the member's explanation of an abort, if any. */
     private void told(Outcome outcome, @Nullable String words) {
         Member sole = members.getFirst();
         if (outcome == Outcome.COMMITTED) {
@@ -269,7 +275,7 @@ final class TwoPhaseTransition {
         progress = progress.withAcknowledged(sole.participant());
     }
 
-    // What the log says.
+    // Results from the log.
 
     private void applied(LogRecord.OfTransaction record, ApplyResult result, @Nullable OpenTransaction standing) {
         progress = progress.after(record);
@@ -307,7 +313,7 @@ final class TwoPhaseTransition {
             phase = Phase.COMMITTED;
             settled = settled || progress.isAllIn(record) || record instanceof LogRecord.OnePhaseResult;
         } else if (phase != Phase.COMMITTING) {
-            // All members of a decision have voted; who was only named in an abort is none.
+            // Every member of a decision has voted. This excludes branches that only an abort request listed.
             committed(
                     standing == null || standing.members() == null
                             ? members.stream().filter(m -> m.vote() != null).toList()
@@ -342,8 +348,10 @@ final class TwoPhaseTransition {
     }
 
     /**
-     * Records of an earlier leader, which were on their way, may acknowledge or end what this one is still telling.
-     * Then nothing is owed any more, and who is told may have forgotten it by right, and never answers (L7).
+     * Ends the transaction if the applied state shows that it is already finished or forgotten.
+     *
+     * <p>In-flight records from an earlier leader can finish a transaction for which this leader is still sending
+     * messages. The participants may then legitimately have forgotten it and will never reply (L7).
      */
     private void looked(TransactionStatus standing) {
         boolean expired = standing instanceof TransactionStatus.Expired;
@@ -360,7 +368,7 @@ final class TwoPhaseTransition {
         }
     }
 
-    // After the decision.
+    // Acknowledgements after the decision.
 
     private void confirm(Confirmation told) {
         refusal = told.refusal();
@@ -369,7 +377,10 @@ final class TwoPhaseTransition {
         endWhenAllAcknowledged();
     }
 
-    /** A commit is forgotten only when the log knows that all have acknowledged it; an abort needs no record. */
+    /**
+     * Completes the transaction once all acknowledgements have arrived. They must be logged before a committed
+     * transaction can be forgotten. An aborted transaction needs no such record.
+     */
     private void endWhenAllAcknowledged() {
         if (members.stream().anyMatch(this::isWaitedFor) || !progress.isLogged()) {
             return;

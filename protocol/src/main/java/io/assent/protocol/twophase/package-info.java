@@ -1,4 +1,4 @@
-/** Two-phase commit with presumed abort over a replicated log: the leader's role for one transaction. */
+/** The leader's state machine for two-phase commit with presumed abort over a replicated log. */
 @NullMarked
 package io.assent.protocol.twophase;
 
