@@ -20,17 +20,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's role for one transaction under three-phase commit (after Skeen 1981). It decides exactly as two-phase
- * commit does, by a record in the replicated log. Only when the commit stands there, and cannot be undone, it lets every
- * member that voted YES learn of it with PRE_COMMIT, and only when all have written that down it tells them to show it
- * with COMMIT. So a member that has pre-committed may finish without any coordinator, and a member that has not need not
- * guess: the classical protocol, in which a time-out decides, splits in a partition.
+ * The leader's state machine for one transaction that uses three-phase commit (based on Skeen 1981).
  *
- * <p>A member that does not answer PRE_COMMIT for a while holds up only itself: the others are told to commit.
+ * <p>The decision is made exactly as in two-phase commit, by a record in the replicated log. Once the commit record is
+ * applied and irrevocable, the leader sends PRE_COMMIT to every member that voted YES. It sends COMMIT after all of
+ * them have persisted the decision. A pre-committed member can therefore finish without a coordinator, and no member
+ * ever has to guess. In the classical protocol a timeout decides, which can produce conflicting outcomes during a
+ * network partition.
  *
- * @param decision how the outcome is found
- * @param preCommitted members that answered PRE_COMMIT
- * @param patienceEnded whether those that did not answer PRE_COMMIT are not waited for any more
+ * <p>A member that does not acknowledge PRE_COMMIT in time delays only itself: the others are then sent COMMIT.
+ *
+ * @param decision the two-phase state machine that determines the outcome
+ * @param preCommitted the members that have acknowledged PRE_COMMIT
+ * @param patienceEnded whether the wait for the remaining PRE_COMMIT acknowledgements has timed out
  */
 public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> preCommitted, boolean patienceEnded)
         implements CoordinatorRole {
@@ -39,16 +41,19 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         preCommitted = List.copyOf(preCommitted);
     }
 
-    /** A new transaction (L1: only of a ready leader, in its own term). A keyed one is in the log from the start. */
+    /**
+     * Begins a transaction. Only a ready leader may call this, for its own term (L1). A transaction with an idempotency
+     * key is written to the log immediately.
+     */
     public static Step begin(Origin origin) {
         return around(TwoPhaseCoordinator.begin(origin));
     }
 
     /**
-     * Takes over what a new leader finds in its applied state (table 1.3): of a committed one, who has pre-committed is
-     * not in the log, and asked again.
+     * Takes over an open transaction that a new leader found in its applied state (table 1.3). PRE_COMMIT
+     * acknowledgements are not logged, so PRE_COMMIT is sent again for a committed transaction.
      *
-     * @param origin with the new leader's term, and the record's times
+     * @param origin the new leader's term, together with the times from the log record
      */
     public static Step takeOver(OpenTransaction found, Origin origin) {
         return around(TwoPhaseCoordinator.takeOver(found, origin));
@@ -95,7 +100,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
                 : this;
     }
 
-    // What it owes.
+    // Outgoing messages.
 
     @Override
     public List<Message> owed() {
@@ -137,7 +142,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         return phase == Phase.COMMITTING && !patienceEnded && !allPreCommitted() ? Phase.PRE_COMMITTING : phase;
     }
 
-    // The decision's.
+    // Accessors that delegate to the two-phase state.
 
     @Override
     public Origin origin() {

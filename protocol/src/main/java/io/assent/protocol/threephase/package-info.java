@@ -1,4 +1,4 @@
-/** Three-phase commit over a decision in the replicated log: the leader's role for one transaction. */
+/** The leader's state machine for three-phase commit, with the decision stored in the replicated log. */
 @NullMarked
 package io.assent.protocol.threephase;
 
