@@ -1,9 +1,9 @@
 package io.assent.protocol.paxoscommit;
 
 /**
- * What an acceptor accepted last in one instance: {@code (abal, aval)}.
+ * The value that an acceptor last accepted in one Paxos instance, written {@code (abal, aval)} in the literature.
  *
- * @param ballot in which
- * @param value which
+ * @param ballot the ballot in which the value was accepted
+ * @param value the accepted value
  */
 public record Acceptance<V>(Ballot ballot, V value) {}

@@ -14,12 +14,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One acceptor: what a replica of a group holds of all transactions, the floors of FORGET, and the rounds that it has
- * used as a proposer. It is what the records of its storage add up to: {@link #on} judges a request and changes nothing,
- * {@link #apply} takes a record, live and in replay alike. Live, a record is applied before the next request is judged,
- * and the reply waits until the record, and every one before it, is on the disk.
+ * The state machine of one Paxos Commit acceptor. It holds a replica's per-transaction state, the seals and horizons
+ * that guard FORGET, and the rounds that the replica has reserved as a proposer.
  *
- * <p>Not for several threads.
+ * <p>The state is derived entirely from the records in the acceptor's storage. {@link #on} evaluates a request without
+ * changing anything, and {@link #apply} applies a record, both in normal operation and during replay. The caller must
+ * apply a record before it evaluates the next request, and must delay the reply until that record and all earlier ones
+ * are durable.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class Acceptor {
 
@@ -32,10 +35,10 @@ public final class Acceptor {
     private long roundsUsed;
 
     /**
-     * An acceptor that has heard nothing.
+     * Creates an acceptor with empty state.
      *
-     * @param self replica and incarnation of its storage
-     * @param group the Raft group whose transactions it serves
+     * @param self the replica id and the incarnation of its storage
+     * @param group the Raft group whose transactions the acceptor serves
      */
     public Acceptor(AcceptorId self, int group) {
         this.self = self;
@@ -43,21 +46,21 @@ public final class Acceptor {
     }
 
     /**
-     * What a request leads to.
+     * The result of evaluating a request.
      *
-     * @param record to be applied now, and durable before the reply leaves; null when nothing changes
+     * @param record the record to apply immediately and to persist before the reply is sent, or null if nothing changes
      */
     public record Step(@Nullable AcceptorRecord record, AcceptorReply reply) {}
 
-    /** Who it is. */
     public AcceptorId self() {
         return self;
     }
 
     /**
-     * Judges a request.
+     * Evaluates a request without changing the acceptor's state.
      *
-     * @param addressed whom the sender means; only this replica with this incarnation of its storage answers (Q1)
+     * @param addressed the acceptor that the sender intended to reach; the request is processed only if both the
+     *     replica id and the storage incarnation match (Q1)
      */
     public Step on(AcceptorId addressed, AcceptorRequest request) {
         if (!addressed.equals(self)) {
@@ -88,7 +91,10 @@ public final class Acceptor {
         return new Step(step.record(), step.reply());
     }
 
-    /** Q6: under a seal only its ballot comes through, below the horizon nothing does. */
+    /**
+     * Checks a request against the horizon and the seals (Q6), and returns the rejection or null. No ballot is allowed
+     * at or below the horizon, and only the seal's ballot may start in a sealed range.
+     */
     private @Nullable Step belowFloor(AcceptorRequest.OfTransaction request) {
         TransactionId id = request.transaction();
         if (!(request instanceof AcceptorRequest.Learned) && isForgotten(id)) {
@@ -109,8 +115,8 @@ public final class Acceptor {
     }
 
     /**
-     * The seal counts as a promise for everything in its range, so it must not take back a higher one; nor may a deposed
-     * leader open, by a higher ballot, what the seal of a later leader has closed.
+     * Evaluates a seal request. A seal acts as a promise for every transaction in its range, so it must not undercut a
+     * higher promise. A deposed leader must also not use a higher ballot to reopen a range that a later leader sealed.
      */
     private Step onSeal(AcceptorRequest.Seal seal) {
         List<TransactionId> reported =
@@ -172,9 +178,9 @@ public final class Acceptor {
     }
 
     /**
-     * Takes a record.
+     * Applies a record to the acceptor's state.
      *
-     * @throws IllegalStateException when it cannot follow those before it
+     * @throws IllegalStateException if the record is inconsistent with earlier records
      */
     public void apply(AcceptorRecord record) {
         switch (record) {
@@ -198,7 +204,10 @@ public final class Acceptor {
         }
     }
 
-    /** What is not LEARNED stays, though it is answered no more: an operator may have to look at it (Q6). */
+    /**
+     * Advances the horizon. Transactions that are not LEARNED are kept for an operator to inspect, although requests
+     * for them are now rejected (Q6).
+     */
     private void forget(long incarnation, Horizon newHorizon) {
         Horizon horizon = newHorizon.compareTo(horizon(incarnation)) > 0 ? newHorizon : horizon(incarnation);
         horizons.put(incarnation, horizon);
@@ -207,7 +216,7 @@ public final class Acceptor {
                 seal -> seal.incarnation() == incarnation && seal.horizon().compareTo(horizon) <= 0);
     }
 
-    /** What is known of a transaction; {@link AcceptorState#unknown} when nothing is. */
+    /** Returns the state of a transaction, or {@link AcceptorState#unknown} if the acceptor has none. */
     public AcceptorState state(TransactionId id) {
         AcceptorState state = held.get(id);
         if (state != null) {
@@ -216,7 +225,7 @@ public final class Acceptor {
         return learned.contains(id) ? AcceptorState.known(id) : AcceptorState.unknown(id);
     }
 
-    /** Everything that must stay known of the transaction as one record, or null when nothing must. */
+    /** Returns one record that captures all state to retain for the transaction, or null if there is none. */
     public AcceptorRecord.@Nullable OfTransaction kept(TransactionId id) {
         AcceptorState state = held.get(id);
         if (state != null) {
@@ -225,7 +234,7 @@ public final class Acceptor {
         return learned.contains(id) && !isForgotten(id) ? new AcceptorRecord.MarkedLearned(id) : null;
     }
 
-    /** The records that what is not about one transaction adds up to: floors, horizons, rounds. */
+    /** Returns records that capture the state that is not specific to a transaction: horizons, seals and rounds. */
     public List<AcceptorRecord> groupRecords() {
         List<AcceptorRecord> records = new ArrayList<>();
         horizons.forEach((incarnation, horizon) -> records.add(new AcceptorRecord.HorizonPassed(incarnation, horizon)));
@@ -236,12 +245,12 @@ public final class Acceptor {
         return records;
     }
 
-    /** Whether the transaction is at or below the horizon of its incarnation. */
+    /** Returns whether the transaction is at or below the horizon of its incarnation. */
     public boolean isForgotten(TransactionId id) {
         return horizon(id.incarnation()).covers(id);
     }
 
-    /** How many transactions it holds: those that were voted, promised or accepted, and are not LEARNED. */
+    /** Returns the number of transactions that have a vote, promise or accepted value and are not LEARNED yet. */
     public int size() {
         return held.size();
     }
@@ -250,7 +259,7 @@ public final class Acceptor {
         return horizons.getOrDefault(incarnation, Horizon.NONE);
     }
 
-    /** The ballot that seals promised for the transaction, 0 when none covers it. */
+    /** Returns the highest ballot among the seals that cover the transaction, or ballot 0 if none does. */
     private Ballot ballotOfSeals(TransactionId id) {
         Ballot sealed = Ballot.ZERO;
         for (AcceptorRequest.Seal seal : seals) {

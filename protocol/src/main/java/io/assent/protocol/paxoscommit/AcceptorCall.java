@@ -4,13 +4,13 @@ import io.assent.protocol.AcceptorId;
 import io.assent.protocol.coordinator.ReplicaRequest;
 
 /**
- * A request on its way to one acceptor.
+ * A request addressed to one acceptor.
  *
- * @param patient whether it is to wait a moment: the answer may come without it
+ * @param patient whether to delay the request briefly, because the participant's direct vote may make it unnecessary
  */
 public record AcceptorCall(AcceptorId to, AcceptorRequest request, boolean patient) implements ReplicaRequest {
 
-    /** A request that leaves at once. */
+    /** Creates a call that is sent immediately. */
     public AcceptorCall(AcceptorId to, AcceptorRequest request) {
         this(to, request, false);
     }

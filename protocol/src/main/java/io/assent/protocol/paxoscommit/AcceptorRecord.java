@@ -6,23 +6,22 @@ import io.assent.protocol.state.Horizon;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What an acceptor keeps on its disk. Its state is what these records, in the order of their writing, add up to. */
+/** A record in an acceptor's durable storage. Replaying the records in write order rebuilds the acceptor's state. */
 public sealed interface AcceptorRecord {
 
-    /** A record of one transaction. */
+    /** A record that belongs to one transaction. */
     sealed interface OfTransaction extends AcceptorRecord {
-        /** The transaction. */
         TransactionId transaction();
     }
 
-    /** Phase 1: nothing below the ballot is accepted any more. */
+    /** A phase 1 promise not to accept any lower ballot. */
     record Promised(TransactionId transaction, Ballot ballot) implements OfTransaction {}
 
     /**
-     * Votes of ballot 0.
+     * Votes that were accepted at ballot 0.
      *
-     * @param registered J, or null when it is accepted already
-     * @param prepared participants that are accepted newly
+     * @param registered the participant list (J), or null if it was accepted earlier
+     * @param prepared the participants whose votes are newly accepted
      */
     record Voted(TransactionId transaction, @Nullable Registered registered, List<String> prepared)
             implements OfTransaction {
@@ -31,13 +30,13 @@ public sealed interface AcceptorRecord {
         }
     }
 
-    /** Phase 2: the proposal of a ballot above 0, which is thereby promised too. */
+    /** A proposal accepted in phase 2 of a ballot above 0. Accepting it also promises the ballot. */
     record Accepted(TransactionId transaction, Ballot ballot, Proposal proposal) implements OfTransaction {}
 
-    /** The outcome is in the group's log. */
+    /** Marks that the transaction's outcome is in the group's log. */
     record MarkedLearned(TransactionId transaction) implements OfTransaction {}
 
-    /** Everything about a transaction, in place of its earlier records, so that these can be deleted. */
+    /** The complete state of a transaction. It supersedes the transaction's earlier records, which can be deleted. */
     record Kept(AcceptorState state) implements OfTransaction {
         @Override
         public TransactionId transaction() {
@@ -45,12 +44,12 @@ public sealed interface AcceptorRecord {
         }
     }
 
-    /** The seal before a FORGET. */
+    /** A seal that was accepted in preparation for a FORGET. */
     record SealSet(AcceptorRequest.Seal seal) implements AcceptorRecord {}
 
-    /** What is LEARNED and was born until the horizon is deleted, and nothing about it is accepted again. */
+    /** Advances the horizon. LEARNED transactions up to it are deleted, and nothing is accepted in that range again. */
     record HorizonPassed(long incarnation, Horizon horizon) implements AcceptorRecord {}
 
-    /** All rounds until this one may have been used. */
+    /** Reserves all rounds up to and including {@code last}, so that they are never used again. */
     record RoundsUsed(long last) implements AcceptorRecord {}
 }

@@ -15,12 +15,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The binary form of a batch of acceptor records: a format byte, a count, then each record behind the byte of its kind.
- * Kinds and field orders are part of the format: they are never reused. Checksums are the storage's business.
+ * Encodes and decodes batches of {@link AcceptorRecord} values.
+ *
+ * <p>A batch consists of a format byte, a record count, and the records, each prefixed with a type byte. Type codes and
+ * field order are part of the persistent format and must never be changed or reused. The storage layer is responsible
+ * for checksums.
  */
 public final class AcceptorRecordCodec {
 
-    /** The format that is written; every format up to it is read. */
+    /** The format version that is written, and the only one that can be read. */
     static final int FORMAT = 1;
 
     private static final int NO_REGISTRAR = 0;
@@ -29,16 +32,16 @@ public final class AcceptorRecordCodec {
 
     private AcceptorRecordCodec() {}
 
-    /** The bytes of a batch. */
+    /** Encodes a batch of records. */
     public static byte[] encode(List<? extends AcceptorRecord> batch) {
         return RecordFields.encode(FORMAT, batch, AcceptorRecordCodec::write);
     }
 
     /**
-     * The batch that these bytes hold.
+     * Decodes a batch of records.
      *
-     * @throws UncheckedIOException when they are cut short
-     * @throws IllegalArgumentException when they are of an unknown format or kind, or more than the batch
+     * @throws UncheckedIOException if the input is truncated
+     * @throws IllegalArgumentException if the format or a record type is unknown, or the input has trailing bytes
      */
     public static List<AcceptorRecord> decode(byte[] bytes) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
@@ -141,7 +144,9 @@ public final class AcceptorRecordCodec {
         writeBallot(out, seal.ballot());
     }
 
-    /** Before kind 9 a seal did not name its leader's term: it stands against nobody's. */
+    /**
+     * Reads a seal. The legacy type 6 has no leader term, unlike type 9, and is read as term 0, which fences no leader.
+     */
     private static AcceptorRecord readSeal(DataInput in, boolean withLeaderTerm) throws IOException {
         return new AcceptorRecord.SealSet(new AcceptorRequest.Seal(
                 in.readLong(),

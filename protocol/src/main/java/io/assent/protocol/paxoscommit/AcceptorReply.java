@@ -11,18 +11,21 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What an acceptor answers. No reply leaves before everything that the acceptor recorded until then is durable. */
+/**
+ * An acceptor's reply to an {@link AcceptorRequest}. A reply is sent only after all records that the acceptor has
+ * written so far are durable.
+ */
 public sealed interface AcceptorReply extends ReplicaRequest.Answer {
 
-    /** Phase 2b of ballot 0: these votes, and J, are accepted. */
+    /** Phase 2b of ballot 0: the participant list (J) and the given votes are accepted. */
     record VotesAccepted(TransactionId transaction, Registered registered, List<String> prepared)
             implements AcceptorReply {}
 
     /**
-     * Phase 1b: the ballot is promised, and this was accepted before.
+     * Phase 1b: promises the ballot and reports the previously accepted values.
      *
-     * @param registrar in the instance of the registrar, or null
-     * @param branches in the instances of participants
+     * @param registrar the value accepted in the registrar's instance, or null
+     * @param branches the values accepted in the participants' instances, by participant id
      */
     record Phase1b(
             TransactionId transaction,
@@ -38,37 +41,40 @@ public sealed interface AcceptorReply extends ReplicaRequest.Answer {
     /** Phase 2b: the proposal of this ballot is accepted. */
     record Phase2b(TransactionId transaction, Ballot ballot) implements AcceptorReply {}
 
-    /** A higher ballot is promised. The proposer may try again above it; a vote comes too late. */
+    /** A conflicting ballot has been promised. A proposer may retry with a higher one; a vote has arrived too late. */
     record Refused(TransactionId transaction, Ballot promised) implements AcceptorReply {}
 
-    /** Not to be tried again here. */
+    /** The request is rejected and should not be retried at this acceptor. */
     record Rejected(TransactionId transaction, Reason reason) implements AcceptorReply {}
 
-    /** Why a request is rejected. */
+    /** The reason why a request is rejected. */
     enum Reason {
-        /** Another list of participants, or another value in the same ballot, is accepted: somebody is wrong. Alert. */
+        /**
+         * A different participant list, or a different value in the same ballot, was already accepted. This is a
+         * protocol violation and requires an alert.
+         */
         CONTRADICTION,
-        /** The transaction is below the seal before a FORGET: no new ballot begins. */
+        /** The transaction is covered by a seal that precedes a FORGET, so no new ballot can start. */
         SEALED,
-        /** The transaction is finished and forgotten: EXPIRED. */
+        /** The transaction is finished and forgotten. Its outcome is reported as EXPIRED. */
         FORGOTTEN,
-        /** The outcome is in the group's log, where every leader has it: there is nothing to find out or to decide. */
+        /** The outcome is in the group's log, where every leader can read it. No ballot is needed. */
         LEARNED
     }
 
     /**
-     * The request was meant for another replica, another incarnation of its storage (Q1), or another group: nothing was
-     * done, and whoever answers here does not count.
+     * The request was addressed to another replica, another storage incarnation (Q1) or another group. It had no
+     * effect, and this reply does not count towards a majority.
      *
-     * @param self who answers
+     * @param self the acceptor that received the request
      */
     record Misaddressed(AcceptorId self) implements AcceptorReply {}
 
     /**
-     * The seal stands.
+     * The seal is in place.
      *
-     * @param held the transactions of its range that this acceptor holds and does not know as LEARNED; what it holds of
-     *     them, and of others, phase 1a of the seal's ballot tells
+     * @param held the transactions in the sealed range that this acceptor holds and has not marked as LEARNED; phase 1a
+     *     with the seal's ballot retrieves the accepted values of these or any other transactions in the range
      */
     record Sealed(AcceptorRequest.Seal seal, List<TransactionId> held) implements AcceptorReply {
         public Sealed {
@@ -76,22 +82,25 @@ public sealed interface AcceptorReply extends ReplicaRequest.Answer {
         }
     }
 
-    /** A higher ballot is promised for something in the range. */
+    /** The seal is rejected, because a higher ballot or a later leader's seal applies to part of the range. */
     record SealRefused(AcceptorRequest.Seal seal, Ballot promised) implements AcceptorReply {}
 
-    /** A page of what is held and not known as LEARNED, in the order of births; shorter than asked for: the last one. */
+    /**
+     * One page of the transactions that are held and not marked as LEARNED, in birth order. A page that is shorter than
+     * the requested limit is the last one.
+     */
     record Unlearned(List<TransactionId> held) implements AcceptorReply {
         public Unlearned {
             held = List.copyOf(held);
         }
     }
 
-    /** What was told is noted. */
+    /** Acknowledges an {@link AcceptorRequest.Learned} notification. */
     record Noted() implements AcceptorReply {}
 
-    /** Everything until this horizon is forgotten here. */
+    /** Confirms that the acceptor has forgotten everything up to the given horizon. */
     record Forgotten(long incarnation, Horizon horizon) implements AcceptorReply {}
 
-    /** The rounds from the first to the last, both included, belong to who asked. */
+    /** Confirms that the rounds from {@code first} to {@code last}, inclusive, are reserved for the requester. */
     record RoundsTaken(long first, long last) implements AcceptorReply {}
 }

@@ -6,21 +6,21 @@ import io.assent.protocol.state.Horizon;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What an acceptor is asked, or told. */
+/** A request or notification that is sent to an {@link Acceptor}. */
 public sealed interface AcceptorRequest {
 
-    /** A request about one transaction. */
+    /** A request that concerns one transaction. */
     sealed interface OfTransaction extends AcceptorRequest {
-        /** The transaction. */
         TransactionId transaction();
     }
 
     /**
-     * Votes at ballot 0, from a participant after it has durably prepared, or relayed by the leader of the birth term
-     * for one that only answers VOTE. There is no vote NO here: every abort is a ballot above 0 (Q5).
+     * Submits YES votes at ballot 0. A participant sends its vote after it has durably prepared, or the leader of the
+     * birth term relays the vote for a participant that only replies to PREPARE. NO votes are never submitted this way,
+     * because every abort uses a ballot above 0 (Q5).
      *
-     * @param registered J as the leader of the birth term proposes it
-     * @param prepared participants of J that are prepared, at least one
+     * @param registered the participant list (J) as proposed by the leader of the birth term
+     * @param prepared the prepared participants; at least one, and all in {@code registered}
      */
     record VoteBundle(TransactionId transaction, Registered registered, List<String> prepared)
             implements OfTransaction {
@@ -34,7 +34,7 @@ public sealed interface AcceptorRequest {
         }
     }
 
-    /** Asks to promise a ballot for the whole transaction, known or not. */
+    /** Phase 1a: requests a promise for all instances of a transaction, even one that the acceptor has not seen. */
     record Phase1a(TransactionId transaction, Ballot ballot) implements OfTransaction {
         public Phase1a {
             checkProtocol(transaction);
@@ -42,7 +42,7 @@ public sealed interface AcceptorRequest {
         }
     }
 
-    /** Asks to accept values. */
+    /** Phase 2a: requests that the acceptor accept a proposal. */
     record Phase2a(TransactionId transaction, Ballot ballot, Proposal proposal) implements OfTransaction {
         public Phase2a {
             checkProtocol(transaction);
@@ -51,22 +51,28 @@ public sealed interface AcceptorRequest {
     }
 
     /**
-     * The applied state of the acceptor's own replica holds LEARNED of the transaction. To be told when it is applied,
-     * and again for what a report of {@link AcceptorReply.Sealed} names and the applied state knows.
+     * Notifies the acceptor that its own replica has applied the transaction's LEARNED record. It must be sent when the
+     * record is applied, and again if an {@link AcceptorReply.Sealed} reply lists a transaction whose outcome is
+     * already in the applied state.
      */
     record Learned(TransactionId transaction) implements OfTransaction {}
 
     /**
-     * The seal before a FORGET (Q6): a promise for every transaction born from a term to a horizon, known here or not. No
-     * vote comes through any more, and no other ballot: only its own proposer, or that of a later seal, may still
-     * recover what was reported, with phases 1 and 2 of the seal's ballot.
+     * Seals a range of transactions before a FORGET (Q6).
      *
-     * @param incarnation of the group
-     * @param fromTerm the first birth term for which the ballot was made: ballots of two acceptor lists do not compare
-     * @param horizon the last birth
-     * @param leaderTerm term of the leader that seals; where a leader of a later term has sealed, it is refused: what that
-     *     one was not told of must never be chosen, however high the ballot is
-     * @param ballot one that its proposer uses for nothing else
+     * <p>A seal is a promise for every transaction born between a term and a horizon, whether or not the acceptor has
+     * seen it. In that range, the acceptor then rejects votes and promises no other ballot. Only the proposer of this
+     * seal or of a later one can still recover the reported transactions, by running phases 1 and 2 with the seal's
+     * ballot.
+     *
+     * @param incarnation the group's incarnation
+     * @param fromTerm the first birth term for which the ballot is valid; ballots of different acceptor lists are not
+     *     comparable
+     * @param horizon the last birth in the range
+     * @param leaderTerm the term of the sealing leader; the seal is rejected if a leader of a later term has sealed an
+     *     overlapping range, because a value that was not reported to that leader must never be chosen, however high
+     *     the ballot
+     * @param ballot a ballot that the proposer uses for no other purpose
      */
     record Seal(long incarnation, long fromTerm, Horizon horizon, long leaderTerm, Ballot ballot)
             implements AcceptorRequest {
@@ -78,19 +84,19 @@ public sealed interface AcceptorRequest {
             }
         }
 
-        /** Whether the transaction was born in its range. */
+        /** Returns whether the transaction was born in the sealed range. */
         boolean covers(TransactionId id) {
             return id.incarnation() == incarnation && id.birthTerm() >= fromTerm && horizon.covers(id);
         }
 
-        /** Whether some transaction may be in the range of both. */
+        /** Returns whether a transaction could be in the ranges of both seals. */
         boolean overlaps(Seal other) {
             return incarnation == other.incarnation
                     && fromTerm <= other.horizon.term()
                     && other.fromTerm <= horizon.term();
         }
 
-        /** Whether the other one adds nothing to this. */
+        /** Returns whether this seal makes the other one redundant. */
         boolean includes(Seal other) {
             return incarnation == other.incarnation
                     && fromTerm <= other.fromTerm
@@ -101,10 +107,11 @@ public sealed interface AcceptorRequest {
     }
 
     /**
-     * What is held and not known as LEARNED: a new leader asks a majority of the acceptors of each earlier term (1.3).
+     * Requests a page of the transactions that are held and not marked as LEARNED. A new leader sends this to a
+     * majority of the acceptors of each earlier term (1.3).
      *
-     * @param after the last one of the page before, or null for the first page
-     * @param limit how many at most, 1 or more
+     * @param after the last id of the previous page, or null for the first page
+     * @param limit the maximum page size, at least 1
      */
     record ListUnlearned(@Nullable TransactionId after, int limit) implements AcceptorRequest {
         public ListUnlearned {
@@ -114,15 +121,15 @@ public sealed interface AcceptorRequest {
         }
     }
 
-    /** The applied state of the acceptor's own replica holds FORGET: everything born until then is finished. */
+    /** Notifies the acceptor that its own replica has applied a FORGET, so everything up to the horizon is finished. */
     record Forget(long incarnation, Horizon horizon) implements AcceptorRequest {}
 
     /**
-     * Takes rounds for proposals of this replica; when it is answered they are taken durably, and no later life of this
-     * storage gets them again.
+     * Reserves rounds for this replica's proposals. The reservation is durable when the reply is sent, so the same
+     * storage never issues these rounds again, even after a restart.
      *
-     * @param atLeast take none below, for one who was refused with a higher ballot; 1 or more
-     * @param count how many, 1 or more
+     * @param atLeast the lowest acceptable round, at least 1; a proposer raises it to get past a higher promise
+     * @param count the number of rounds to reserve, at least 1
      */
     record TakeRounds(long atLeast, int count) implements AcceptorRequest {
         public TakeRounds {

@@ -9,15 +9,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an acceptor knows of one transaction, and the rules of table 3.1: one promise for all instances together, and in
- * each instance what was accepted last. Immutable: {@link #on} says what to record and to answer, {@link #apply} is the
- * state after a record, live and in replay.
+ * An acceptor's immutable state for one transaction, implementing the rules of table 3.1.
  *
- * @param promised mbal: nothing below it is accepted; it never decreases
- * @param registrar accepted in the instance of the registrar, or null
- * @param branches accepted in the instances of participants, by participant id
- * @param learned whether the outcome is in the group's log, as far as this acceptor was told; nothing else is kept then,
- *     and nobody is answered who wants to find it out or to decide it
+ * <p>The state consists of one promise that covers all of the transaction's Paxos instances, and the last accepted
+ * value of each instance. {@link #on} computes the record and the reply for a request. {@link #apply} computes the
+ * state after a record, both in normal operation and during replay.
+ *
+ * @param promised the highest promised ballot ({@code mbal}); no lower ballot is accepted, and it never decreases while
+ *     the outcome is not learned
+ * @param registrar the value accepted in the registrar's instance, or null
+ * @param branches the values accepted in the participants' instances, by participant id
+ * @param learned whether the acceptor has been notified that the outcome is in the group's log; if so, no other state
+ *     is kept, and votes and ballots are rejected
  */
 public record AcceptorState(
         TransactionId transaction,
@@ -30,26 +33,28 @@ public record AcceptorState(
         branches = Collections.unmodifiableSortedMap(new TreeMap<>(branches));
     }
 
-    /** A transaction of which nothing was heard. */
+    /** Returns the state of a transaction that the acceptor has not seen. */
     public static AcceptorState unknown(TransactionId transaction) {
         return new AcceptorState(transaction, Ballot.ZERO, null, new TreeMap<>(), false);
     }
 
-    /** A transaction whose outcome is in the log; what was promised and accepted on the way matters no more. */
+    /**
+     * Returns the state of a transaction whose outcome is in the log. Its promises and accepted values are discarded.
+     */
     public static AcceptorState known(TransactionId transaction) {
         return new AcceptorState(transaction, Ballot.ZERO, null, new TreeMap<>(), true);
     }
 
     /**
-     * What a request leads to.
+     * The result of evaluating a request.
      *
-     * @param next the state from now on
-     * @param record to be made durable before the reply leaves, or null when nothing changes; then the reply still waits
-     *     for the records before it
+     * @param next the next state
+     * @param record the record to persist before the reply is sent, or null if nothing changes; even then, the reply
+     *     must wait until earlier records are durable
      */
     public record Step(AcceptorState next, AcceptorRecord.@Nullable OfTransaction record, AcceptorReply reply) {}
 
-    /** Judges a request about this transaction. */
+    /** Evaluates a request for this transaction. */
     public Step on(AcceptorRequest.OfTransaction request) {
         if (!request.transaction().equals(transaction)) {
             throw new IllegalArgumentException("This is the state of " + transaction + ", not of " + request);
@@ -68,7 +73,9 @@ public record AcceptorState(
         };
     }
 
-    /** Ballot 0 is open until something else is promised; it has one J, and each participant one value. */
+    /**
+     * Accepts votes at ballot 0 until a higher ballot is promised. All votes must carry the same participant list (J).
+     */
     private Step onVotes(AcceptorRequest.VoteBundle votes) {
         if (!promised.isZero()) {
             return refused();
@@ -108,7 +115,7 @@ public record AcceptorState(
         return apply(record).equals(this) ? unchanged(reply) : contradiction();
     }
 
-    /** Phase 1b of this ballot. */
+    /** Creates the phase 1b reply for the given ballot. */
     AcceptorReply.Phase1b report(Ballot ballot) {
         return new AcceptorReply.Phase1b(transaction, ballot, registrar, branches);
     }
@@ -130,9 +137,9 @@ public record AcceptorState(
     }
 
     /**
-     * The state after a record of this transaction.
+     * Returns the state after applying a record for this transaction.
      *
-     * @throws IllegalStateException when it cannot follow: a promise would be taken back
+     * @throws IllegalStateException if the record would revoke a promise
      */
     public AcceptorState apply(AcceptorRecord.OfTransaction record) {
         return switch (record) {

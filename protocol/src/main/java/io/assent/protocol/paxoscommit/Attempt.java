@@ -7,28 +7,31 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** How far a proposer is with a ballot above 0 (section 3.3): it takes a round, asks for promises, then for acceptance. */
+/**
+ * A proposer's progress with a ballot above 0 (section 3.3). The proposer reserves a round, collects promises, and then
+ * requests acceptance.
+ */
 sealed interface Attempt {
 
     /**
-     * A round is taken durably, before any ballot of it is used.
+     * The proposer is durably reserving a round, which it must do before it uses the round's ballot.
      *
-     * @param atLeast no round below this one is of use
+     * @param atLeast the lowest round that can succeed
      */
     record TakingRound(long atLeast) implements Attempt {}
 
-    /** A majority is asked to promise the ballot. */
+    /** Phase 1: the proposer is collecting promises from a majority. */
     record Promising(Ballot ballot, SortedMap<AcceptorId, AcceptorReply.Phase1b> promises) implements Attempt {}
 
-    /** All are asked to accept what this ballot must propose. */
+    /** Phase 2: the proposer is asking all acceptors to accept the proposal. */
     record Accepting(Ballot ballot, Proposal proposal) implements Attempt {}
 
-    /** This ballot begins; whoever uses it has taken its round. */
+    /** Starts phase 1 of the ballot. The caller must already have reserved the ballot's round. */
     static Attempt of(Ballot ballot) {
         return new Promising(ballot, new TreeMap<>());
     }
 
-    /** With a promise: as soon as a majority has promised, what must be proposed is clear. */
+    /** Adds a promise. Once a majority has promised, determines the proposal and moves to phase 2. */
     default Attempt promised(AcceptorList acceptors, AcceptorId from, AcceptorReply.Phase1b promise) {
         if (!(this instanceof Promising promising) || !promise.ballot().equals(promising.ballot())) {
             return this;
@@ -40,8 +43,8 @@ sealed interface Attempt {
     }
 
     /**
-     * With a promise that stood in the way: another round is needed. A promise of this very ballot is in the way as well
-     * when its answer was lost, because an acceptor gives it once.
+     * Handles a refusal, and restarts with a higher round if the acceptor's promise blocks this ballot. A promise for
+     * this same ballot also blocks it if the phase 1b reply was lost, because an acceptor promises a ballot only once.
      */
     default Attempt refused(AcceptorList acceptors, AcceptorId from, Ballot promised) {
         boolean inTheWay = switch (this) {
@@ -54,7 +57,10 @@ sealed interface Attempt {
         return inTheWay ? new TakingRound(promised.roundAbove(acceptors)) : this;
     }
 
-    /** Whom it asks what: the own acceptor for a round, every other one for promise or acceptance. */
+    /**
+     * Returns the outstanding requests: a round reservation at the proposer's own acceptor, phase 1a for the acceptors
+     * that have not promised yet, or phase 2a for all acceptors.
+     */
     default List<AcceptorCall> asked(TransactionId transaction, AcceptorList acceptors, AcceptorId self) {
         return switch (this) {
             case TakingRound a -> List.of(new AcceptorCall(self, new AcceptorRequest.TakeRounds(a.atLeast(), 1)));

@@ -4,16 +4,18 @@ import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 
 /**
- * A ballot of one transaction. Ballot 0 belongs to the participants and the leader that began the transaction, and it
- * carries PREPARED only (Q5). Every other one is {@code round * acceptors + index}: its proposer is the acceptor with
- * that index in the transaction's own {@link AcceptorList}, and no two proposers share one. Rounds begin at 1, so that
- * even the acceptor with index 0 is above ballot 0.
+ * A Paxos ballot number for one transaction.
  *
- * @param number 0 or more
+ * <p>Ballot 0 is reserved for the participants and the leader that began the transaction, and never carries an abort
+ * (Q5). Every other ballot is {@code round * acceptors + index}, where {@code index} is the proposer's position in the
+ * transaction's {@link AcceptorList}. No two proposers therefore share a ballot. Rounds start at 1, so that even the
+ * ballots of the acceptor at index 0 are above ballot 0.
+ *
+ * @param number the ballot number, 0 or more
  */
 public record Ballot(long number) implements Comparable<Ballot> {
 
-    /** The ballot of the votes. */
+    /** The ballot in which participants vote. */
     public static final Ballot ZERO = new Ballot(0);
 
     public Ballot {
@@ -23,12 +25,14 @@ public record Ballot(long number) implements Comparable<Ballot> {
     }
 
     /**
-     * The ballot of a proposer in a round.
+     * Returns the ballot of a proposer in the given round.
      *
-     * @param acceptors those of the transaction
-     * @param round 1 or more, one that the proposer's own storage holds as taken ({@link AcceptorRequest.TakeRounds})
-     * @param proposer must be in the list: a replica that is not has no ballot and leaves recovery to one that is
-     * @throws IllegalArgumentException when it is not, or the round is 0
+     * @param acceptors the transaction's acceptors
+     * @param round a round, 1 or more, that the proposer has reserved in its own storage
+     *     ({@link AcceptorRequest.TakeRounds})
+     * @param proposer the proposing acceptor; a replica that is not in the list has no ballots and must leave recovery
+     *     to one that is
+     * @throws IllegalArgumentException if the proposer is not in the list or the round is less than 1
      */
     public static Ballot of(AcceptorList acceptors, long round, AcceptorId proposer) {
         int index = acceptors.indexOf(proposer);
@@ -46,22 +50,20 @@ public record Ballot(long number) implements Comparable<Ballot> {
         return new Ballot(Math.addExact(Math.multiplyExact(round, acceptors), index));
     }
 
-    /** The first round whose ballots, among these acceptors, are all above this one. */
+    /** Returns the first round in which the ballots of all the given acceptors are higher than this one. */
     public long roundAbove(AcceptorList acceptors) {
         return number / acceptors.size() + 1;
     }
 
-    /** Whether it is the ballot of the votes. */
+    /** Returns whether this is ballot 0, in which participants vote. */
     public boolean isZero() {
         return number == 0;
     }
 
-    /** Whether this one is higher. */
     public boolean isAbove(Ballot other) {
         return number > other.number;
     }
 
-    /** The higher of two. */
     static Ballot max(Ballot one, Ballot other) {
         return one.isAbove(other) ? one : other;
     }

@@ -17,12 +17,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader of a transaction knows of its acceptors, and so what it asks of them.
+ * Tracks the acceptors' replies for one transaction, from which the leader derives its outstanding requests.
  *
- * @param accepted votes that each acceptor has accepted at ballot 0
- * @param direct who has sent its vote to acceptors itself: they will report it, unless something is lost
- * @param tally all acceptances that the leader has heard of
- * @param attempt the ballot above 0 that it tries, or null
+ * @param accepted the participants whose votes each acceptor has accepted at ballot 0
+ * @param direct the participants that sent their vote directly to acceptors, which will report it unless a message is
+ *     lost
+ * @param tally all acceptances that the leader has received
+ * @param attempt the ballot above 0 that the leader is running, or null
  */
 public record Ballots(
         SortedMap<AcceptorId, List<String>> accepted,
@@ -48,12 +49,12 @@ public record Ballots(
         return new Ballots(accepted, all, tally, attempt);
     }
 
-    /** The same after an acceptor's answer. */
+    /** Returns the state after an acceptor's reply. */
     Ballots after(Place place, AcceptorCall call, AcceptorReply reply) {
         AcceptorList acceptors = place.acceptors();
         return switch (reply) {
             case AcceptorReply.VotesAccepted r -> votesAccepted(call.to(), r);
-            // An answer that comes twice must not begin the same ballot twice.
+            // A duplicate reply must not start the same ballot twice.
             case AcceptorReply.RoundsTaken r ->
                 attempt instanceof Attempt.TakingRound taking && r.first() >= taking.atLeast()
                         ? with(Attempt.of(Ballot.of(acceptors, r.first(), place.self())))
@@ -66,7 +67,7 @@ public record Ballots(
                         : this;
             case AcceptorReply.Refused r ->
                 attempt == null ? this : with(attempt.refused(acceptors, call.to(), r.promised()));
-            default -> this; // Among them Misaddressed: its storage is another one now, and counts no more (Q1).
+            default -> this; // Includes Misaddressed: replaced storage no longer counts as this acceptor (Q1).
         };
     }
 
@@ -78,13 +79,16 @@ public record Ballots(
         return new Ballots(all, direct, tally.with(from, votes), attempt);
     }
 
-    /** J with its votes, as the acceptors told it; these members when they did not. */
+    /**
+     * Returns the participant list (J) that was chosen or is being proposed, with each vote set to YES. Returns the
+     * given members if there is no such list.
+     */
     List<Member> registeredOf(List<Member> members) {
         Registered registered = tally.registered();
         if (registered == null
                 && attempt instanceof Attempt.Accepting accepting
                 && accepting.proposal().registrar() instanceof Registered proposed) {
-            registered = proposed; // Not chosen, but proposed in the ballot that aborts.
+            registered = proposed; // Not chosen yet, but proposed in the ballot that aborts.
         }
         if (registered == null) {
             return members;
@@ -98,7 +102,7 @@ public record Ballots(
                 .toList();
     }
 
-    /** The votes YES of these members, for every acceptor that has not reported them. */
+    /** Returns the calls that relay each member's YES vote to every acceptor that has not reported it. */
     List<ReplicaRequest> relayed(TransactionId id, AcceptorList acceptors, List<Member> members) {
         Registered registered = new Registered(members.stream()
                 .map(m -> new RegistrarValue.Address(m.participant(), m.endpoint()))

@@ -1,10 +1,13 @@
 package io.assent.protocol.paxoscommit;
 
-/** What the instance of one participant may choose. */
+/** A value that can be chosen in the Paxos instance of one participant. */
 public enum BranchValue {
     /** The participant is prepared. */
     PREPARED(1),
-    /** It is not, or nobody waited for it; the transaction aborts. Never proposed at ballot 0 (Q5). */
+    /**
+     * The participant is not prepared or did not vote in time, so the transaction aborts. This value is never proposed
+     * at ballot 0 (Q5).
+     */
     ABORTED(2);
 
     private final int code;
@@ -13,15 +16,15 @@ public enum BranchValue {
         this.code = code;
     }
 
-    /** The stable number that records carry. */
+    /** Returns the stable code that represents this value in acceptor records. */
     int code() {
         return code;
     }
 
     /**
-     * The value with this code.
+     * Returns the value with the given code.
      *
-     * @throws IllegalArgumentException when no value has it
+     * @throws IllegalArgumentException if the code is unknown
      */
     static BranchValue ofCode(int code) {
         return switch (code) {

@@ -18,10 +18,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The seal before a FORGET (Q6), as the leader of one term sets it: before the horizon passes over transactions that
- * acceptors decide, a majority of each acceptor list seals what was born until then, and what they report and the log has
- * not learned is found out. Asking without sealing is not enough. A leader that finds the seal of an earlier one in its
- * way seals anew, above it. Not safe for use by several threads.
+ * Seals the acceptors on behalf of one leader before the horizon advances over PAXOS_COMMIT transactions (Q6).
+ *
+ * <p>A majority of each acceptor list must seal the range up to the new horizon. Every transaction that they report and
+ * whose outcome is not in the log must then be recovered. Querying the acceptors without sealing is not enough, because
+ * they could accept more votes afterwards. A leader that is blocked by an earlier leader's seal seals the range again
+ * with a higher ballot.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class ForgetFence {
 
@@ -35,21 +39,21 @@ public final class ForgetFence {
     private long leastRound = 1;
     private @Nullable Sealing sealing;
 
-    /** Brings the leader's questions to acceptors. */
+    /** Sends the leader's requests to acceptors. */
     public interface AcceptorAccess {
-        /** This node's own acceptor, where it is one of these; else null. */
+        /** Returns this node's acceptor if it is in the list, otherwise null. */
         AcceptorList.@Nullable Entry own(AcceptorList acceptors);
 
-        /** Asks once, and hands over the answer, or null when none came. */
+        /** Sends a request once and passes the reply to the callback, or null if no reply arrives. */
         void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> answer);
     }
 
-    /** Finds out what became of a transaction, with the ballot of a seal. */
+    /** Recovers the outcome of a transaction by using the ballot of a seal. */
     public interface Recover {
         void recover(TransactionId id, Ballot ballot);
     }
 
-    /** Some terms with the same acceptors, and who of them has sealed them. */
+    /** A range of terms that share an acceptor list, and the acceptors that have sealed it so far. */
     private record Range(AcceptorList acceptors, long fromTerm, Horizon to, Set<AcceptorId> by) {
         boolean isSealed() {
             return acceptors.isMajority(by);
@@ -63,19 +67,19 @@ public final class ForgetFence {
     }
 
     /**
-     * A seal on its way.
+     * A sealing attempt in progress.
      *
-     * @param reported what is to be found out before it is complete
+     * @param reported the transactions that must be recovered before the attempt is complete
      */
     private record Sealing(long since, Horizon target, List<Range> ranges, Set<TransactionId> reported) {}
 
     /**
-     * Nothing is sealed yet.
+     * Creates a fence that has not sealed anything yet.
      *
-     * @param table what the leader holds, and its term
-     * @param state the applied state of its replica
-     * @param patienceMillis after this long a seal that is not complete is tried anew, with a higher ballot: an answer may
-     *     be lost
+     * @param table the leader's transactions and term
+     * @param state supplies the applied state of the leader's replica
+     * @param patienceMillis the time after which an incomplete seal is retried with a higher ballot, since a reply may
+     *     have been lost
      */
     public ForgetFence(
             LeaderTable table,
@@ -90,12 +94,14 @@ public final class ForgetFence {
         this.patienceMillis = patienceMillis;
     }
 
-    /** As far as a majority of every list has sealed, and what it reported is finished. */
+    /**
+     * Returns the position up to which a majority of every list is sealed and all reported transactions are finished.
+     */
     public Horizon sealed() {
         return sealed;
     }
 
-    /** As far as the horizon may move now, on the way to the one that is wanted; sealing begins where it must. */
+    /** Returns how far the horizon may advance towards {@code wanted} now, and starts sealing if that is required. */
     public Horizon allow(Horizon wanted, long now) {
         if (wanted.compareTo(state.get().horizon()) <= 0 || rangesUpTo(wanted).isEmpty()) {
             return wanted;
@@ -110,13 +116,13 @@ public final class ForgetFence {
                         : state.get().horizon();
     }
 
-    /** Somebody's seal stands in the way of finding out what became of this transaction. */
+    /** Schedules a new seal, because an existing seal blocks the recovery of the given transaction. */
     public void isInTheWay(TransactionId id) {
         Horizon birth = Horizon.of(id);
         urgent = birth.compareTo(urgent) > 0 ? birth : urgent;
     }
 
-    /** Goes on: a seal that is complete counts, one that is urgent begins. */
+    /** Completes the current seal if it is finished, and starts a seal that {@link #isInTheWay} has scheduled. */
     public void work(long now) {
         Sealing running = sealing;
         if (running != null && isComplete(running)) {
@@ -135,7 +141,10 @@ public final class ForgetFence {
                                 id -> table.contains(id) || state.get().read(id) instanceof TransactionStatus.Absent);
     }
 
-    /** Begins to seal; false while another seal has its time. */
+    /**
+     * Starts sealing up to the target. Returns false if the group is not initialized or another attempt is in progress
+     * and has not timed out.
+     */
     private boolean seal(Horizon target, long now) {
         LogRecord.Founded founded = state.get().founded();
         Sealing running = sealing;
@@ -148,13 +157,13 @@ public final class ForgetFence {
         return true;
     }
 
-    /** Ballots of two acceptor lists do not compare, so that each list is sealed for its own terms. */
+    /** Splits the terms up to the target by acceptor list, because ballots of different lists are not comparable. */
     private List<Range> rangesUpTo(Horizon target) {
         List<Range> ranges = new ArrayList<>();
         for (Map.Entry<Long, AcceptorList> entry :
                 state.get().acceptors().all().headMap(target.term() + 1).entrySet()) {
             if (entry.getKey() < state.get().horizon().term()) {
-                continue; // Everything born in it is forgotten.
+                continue; // All transactions of this term are forgotten.
             }
             Horizon to = target;
             Range last = ranges.isEmpty() ? null : ranges.getLast();
@@ -178,7 +187,7 @@ public final class ForgetFence {
     private void takeRound(Sealing of, Range range, long incarnation) {
         AcceptorList.Entry own = access.own(range.acceptors());
         if (own == null) {
-            return; // A replica that is not among them has no ballot; the operator is told where storages differ.
+            return; // A replica outside the list has no ballot. Storage mismatches are reported to the operator.
         }
         access.ask(own, new AcceptorRequest.TakeRounds(leastRound, 1), reply -> {
             if (reply instanceof AcceptorReply.RoundsTaken taken) {
@@ -199,7 +208,8 @@ public final class ForgetFence {
         if (answer instanceof AcceptorReply.Sealed report) {
             range.by().add(from.id());
             Set<TransactionId> found = new TreeSet<>(report.held());
-            // What no acceptor holds is in no report; a ballot of its own does not come through the seal either.
+            // Also recover the leader's transactions that no acceptor reported, since the seal blocks their own
+            // ballots.
             table.ids().stream().filter(range::covers).forEach(found::add);
             for (TransactionId id : found) {
                 if (of.reported().add(id)) {

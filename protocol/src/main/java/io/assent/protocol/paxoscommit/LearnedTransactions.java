@@ -8,17 +8,19 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Transactions whose outcome is in the log, one bit for each: an acceptor has to know of them until the horizon has
- * passed, or it would take their ballots for those of transactions of which nobody has heard, but no more than that.
+ * A compact set of the transactions whose outcome is in the log, using one bit per transaction.
+ *
+ * <p>An acceptor must remember these transactions until the horizon passes them. Otherwise it would treat a ballot for
+ * one of them as a ballot for a new transaction. It needs no other state for them.
  */
 final class LearnedTransactions {
 
-    /** Births whose bits are kept, and dropped, together: 8 KiB at most. */
+    /** The number of transactions per chunk. A chunk occupies at most 8 KiB and is removed as a whole. */
     private static final int TOGETHER = 1 << 16;
 
     private final NavigableMap<Chunk, BitSet> chunks = new TreeMap<>();
 
-    /** Consecutive births of a term. */
+    /** Identifies a block of consecutive sequence numbers within one term. */
     private record Chunk(long incarnation, long term, long number) implements Comparable<Chunk> {
 
         private static final Comparator<Chunk> ORDER = Comparator.comparingLong(Chunk::incarnation)
@@ -48,14 +50,14 @@ final class LearnedTransactions {
         return bits != null && bits.get(bit(id));
     }
 
-    /** Drops what was born until then, but for a rest that costs no more than one chunk. */
+    /** Removes the chunks that are entirely at or below the horizon. At most one partly covered chunk remains. */
     void forget(long incarnation, Horizon horizon) {
         chunks.subMap(new Chunk(incarnation, 0, 0), true, new Chunk(incarnation, horizon.term(), Long.MAX_VALUE), true)
                 .keySet()
                 .removeIf(chunk -> chunk.lastBirth().compareTo(horizon) <= 0);
     }
 
-    /** How many chunks are kept. */
+    /** Returns the number of retained chunks. */
     int chunks() {
         return chunks.size();
     }

@@ -20,21 +20,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's role for one transaction under Paxos Commit (Gray and Lamport, TODS 2006). The acceptors fix the outcome,
- * not this leader and not the log: votes go to them at ballot 0, here relayed for participants that only answer VOTE; a
- * NO, a time-out or an abort is a ballot of its own, which may find that the commit was chosen already (Q5, Q8). The log
- * keeps what was learned. Whoever else runs a ballot for the same transaction comes to the same outcome.
+ * The leader's state machine for one transaction that uses Paxos Commit (Gray and Lamport, TODS 2006).
  *
- * @param origin what never changes
- * @param place the acceptors, and which of them is this leader's own
- * @param phase how far the leader is
- * @param members who takes part, with the votes collected so far; frozen once commit is asked
- * @param ballots what is known of the acceptors
- * @param learned whether the outcome stands in the applied state
- * @param settled whether it may leave the leader's table (L7): not before the outcome is learned
- * @param reason why it is to abort; the acceptors may have chosen otherwise. Null otherwise
- * @param decidedAt milliseconds since 1970, 0 while undecided
- * @param progress who has confirmed what
+ * <p>The acceptors decide the outcome, and the log only records what the leader has learned from them. Votes reach the
+ * acceptors at ballot 0; the leader relays them for participants that only reply to PREPARE. A NO vote, a timeout or an
+ * abort request starts a higher ballot, which may discover that commit was already chosen (Q5, Q8). Any other proposer
+ * that runs a ballot for the same transaction reaches the same outcome.
+ *
+ * @param origin the transaction's fixed attributes
+ * @param place the transaction's acceptors and this leader's own acceptor
+ * @param phase the current phase
+ * @param members the members and the votes received so far; frozen once commit is requested
+ * @param ballots the acceptors' replies and the ballot in progress
+ * @param learned whether the outcome is in the applied state
+ * @param settled whether the transaction can be removed from the leader's table (L7); once PREPARE has been sent, this
+ *     normally requires the outcome to be learned
+ * @param reason the reason why the leader is trying to abort, or null; the acceptors may still have chosen commit
+ * @param decidedAt the decision time in epoch milliseconds, or 0 while undecided
+ * @param progress the acknowledgements and heuristic outcomes received after the decision
  */
 public record PaxosCommitCoordinator(
         Origin origin,
@@ -49,10 +52,10 @@ public record PaxosCommitCoordinator(
         Acknowledgements progress)
         implements CoordinatorRole {
 
-    /** The acceptors of the transaction's birth term, and the leader's own storage. */
+    /** The acceptors of the transaction's birth term, and the id of the leader's own acceptor. */
     public record Place(AcceptorList acceptors, AcceptorId self) {
 
-        /** The leader's own acceptor, whose answer needs no way back, before the others. */
+        /** Returns the acceptors with the leader's own first, because its reply needs no network hop. */
         List<AcceptorList.Entry> ownFirst() {
             return acceptors.acceptors().stream()
                     .sorted(Comparator.comparing(entry -> !entry.id().equals(self)))
@@ -64,19 +67,27 @@ public record PaxosCommitCoordinator(
         members = List.copyOf(members);
     }
 
-    /** A new transaction (L1: only of a ready leader, in its own term). A keyed one has its key in the log first. */
+    /**
+     * Begins a transaction. Only a ready leader may call this, for its own term (L1). An idempotency key is written to
+     * the log first.
+     */
     public static Step begin(Origin origin, Place place) {
         PaxosCommitCoordinator begun = undecided(origin, place, Phase.ACTIVE, null, 0, Acknowledgements.NONE);
         return new Step(begun, origin.key() == null ? List.of() : List.of(origin.enrolled(null)), List.of(), null);
     }
 
-    /** Takes over what a new leader finds in its applied state: the outcome is learned, acknowledgements are missing. */
+    /**
+     * Takes over an open transaction that a new leader found in its applied state. Its outcome is already learned, but
+     * acknowledgements or resolutions are outstanding.
+     */
     public static Step takeOver(OpenTransaction found, Origin origin, Place place) {
         return undecided(origin, place, Phase.DECIDING, null, found.decidedAt(), Acknowledgements.of(found))
                 .on(new CoordinatorEvent.Looked(new TransactionStatus.Open(found)), 0);
     }
 
-    /** Finds out what became of a transaction that acceptors hold and the log has not learned (section 3.3). */
+    /**
+     * Starts a ballot to recover a transaction whose outcome the log has not learned from the acceptors (section 3.3).
+     */
     public static Step recover(Origin origin, Place place) {
         PaxosCommitCoordinator recovering =
                 undecided(origin, place, Phase.DECIDING, new Attempt.TakingRound(1), 0, Acknowledgements.NONE);
@@ -96,9 +107,10 @@ public record PaxosCommitCoordinator(
     }
 
     /**
-     * Tries another ballot, that of a seal, which alone comes through it (Q6); nothing when no ballot is tried now.
+     * Restarts the current attempt with the ballot of a seal, which is the only ballot that the seal admits (Q6). Has
+     * no effect if no ballot is in progress.
      *
-     * @param ballot of the seal whose report names this transaction
+     * @param ballot the ballot of the seal that covers this transaction
      */
     public Step underSeal(Ballot ballot) {
         boolean tries = phase == Phase.DECIDING && ballots.attempt() != null;
@@ -111,7 +123,7 @@ public record PaxosCommitCoordinator(
                 null);
     }
 
-    /** Whether it is being found out what this transaction was: not even its members are known. */
+    /** Returns whether the transaction is being recovered and its members are not known yet. */
     boolean isUnknown() {
         return phase == Phase.DECIDING && members.isEmpty() && ballots.attempt() != null;
     }
@@ -155,7 +167,10 @@ public record PaxosCommitCoordinator(
         return !progress.acknowledged().contains(member.participant());
     }
 
-    /** Votes are relayed while no other ballot is tried; the leader of the birth term alone does so (Q8). */
+    /**
+     * Returns the requests of the ballot in progress, or else the votes to relay. Only the leader of the birth term
+     * relays votes (Q8).
+     */
     @Override
     public List<ReplicaRequest> asked() {
         Attempt attempt = ballots.attempt();

@@ -25,8 +25,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event does to the role: a scratch copy of its state, the records to write, and the way from the votes through
- * the acceptors to the last acknowledgement. It lives as long as {@link PaxosCommitCoordinator#on}.
+ * Computes one transition of a {@link PaxosCommitCoordinator}, covering everything from vote collection through the
+ * acceptors' choice to the last acknowledgement.
+ *
+ * <p>An instance holds a mutable copy of the state and collects the records to append. It is used for a single call of
+ * {@link PaxosCommitCoordinator#on}.
  */
 final class PaxosTransition {
 
@@ -90,7 +93,7 @@ final class PaxosTransition {
         return Step.between(before, next, append, refusal);
     }
 
-    // Until the votes are there.
+    // Vote collection.
 
     private void requestCommit(@Nullable List<CommitMember> branches) {
         if (before.isUnknown()) {
@@ -116,7 +119,7 @@ final class PaxosTransition {
             return;
         }
         if (members.isEmpty()) {
-            // Nobody votes, so no acceptor is asked: the log alone keeps it, and until then nobody is told.
+            // Without members there are no votes for the acceptors. Log the commit and report it once it is applied.
             phase = Phase.DECIDING;
             learn(Outcome.COMMITTED);
         } else {
@@ -134,7 +137,7 @@ final class PaxosTransition {
 
     private void requestAbort(CoordinatorEvent.AbortRequested asked) {
         if (phase == Phase.ACTIVE || phase == Phase.PREPARING) {
-            // Members that have been asked for their votes stay those that the acceptors know.
+            // Once PREPARE has been sent, the member list must stay the same as the one that the acceptors know.
             members = phase == Phase.ACTIVE ? CommitMember.united(members, asked.branches()) : members;
             abort(asked.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
@@ -176,7 +179,9 @@ final class PaxosTransition {
         }
     }
 
-    /** Before a PREPARE has left the leader's memory decides; afterwards only the acceptors do (Q8). */
+    /**
+     * Aborts in memory if PREPARE has not been sent. Otherwise starts a ballot, as only the acceptors can decide (Q8).
+     */
     private void abort(AbortReason why) {
         reason = why;
         if (phase == Phase.PREPARING) {
@@ -187,9 +192,9 @@ final class PaxosTransition {
         }
     }
 
-    // What the acceptors say.
+    // Replies from acceptors.
 
-    /** A ballot of its own, in this round or a later one; what it finds may also be that the commit is chosen. */
+    /** Starts a ballot in the given round or a later one. The ballot may discover that commit was already chosen. */
     private void propose(long round) {
         phase = Phase.DECIDING;
         ballots = ballots.with(new Attempt.TakingRound(round));
@@ -202,7 +207,7 @@ final class PaxosTransition {
         if (reply instanceof AcceptorReply.Rejected rejected) {
             rejected(rejected);
         } else if (reply instanceof AcceptorReply.Refused refused && phase == Phase.PREPARING) {
-            // Somebody else runs a ballot: the outcome is found by one of our own, above it.
+            // Another proposer is running a ballot. Run a higher one to determine the outcome.
             propose(refused.promised().roundAbove(before.place().acceptors()));
         } else {
             ballots = ballots.after(before.place(), call, reply);
@@ -212,10 +217,10 @@ final class PaxosTransition {
 
     private void rejected(AcceptorReply.Rejected rejected) {
         switch (rejected.reason()) {
-            // What the leader that began it holds, only another leader can have finished and forgotten.
+            // If this leader began the transaction, only another leader can have finished and forgotten it.
             case FORGOTTEN -> end(before.origin().term() == before.id().birthTerm() ? Phase.DEPOSED : Phase.EXPIRED);
-            case SEALED -> {} // Who sealed it finds the outcome, and the log learns it.
-            case LEARNED -> {} // The log has it: it is applied here in a moment, or another node leads.
+            case SEALED -> {} // The sealing leader recovers the outcome and writes it to the log.
+            case LEARNED -> {} // The outcome is about to be applied here, or another node is the leader.
             case CONTRADICTION ->
                 throw new IllegalStateException("An acceptor holds something else of " + before.id() + ": " + rejected);
         }
@@ -245,7 +250,7 @@ final class PaxosTransition {
                 before.id(), outcome == Outcome.COMMITTED ? members : List.of(), outcome, decidedAt));
     }
 
-    // What the log says.
+    // Results from the log.
 
     private void applied(LogRecord.OfTransaction record, ApplyResult result, @Nullable OpenTransaction standing) {
         progress = progress.after(record);
@@ -312,7 +317,7 @@ final class PaxosTransition {
         }
     }
 
-    // After the decision.
+    // Acknowledgements after the decision.
 
     private void confirm(Confirmation told) {
         boolean news = !told.progress().equals(progress) || !told.append().isEmpty();
@@ -324,7 +329,10 @@ final class PaxosTransition {
         }
     }
 
-    /** ACKED follows LEARNED; what aborted from memory needs neither. */
+    /**
+     * Completes the transaction once all acknowledgements have arrived. ACKED is written only after LEARNED is applied.
+     * A transaction that aborted before PREPARE needs neither record.
+     */
     private void endWhenAllAcknowledged() {
         boolean all = members.stream()
                 .allMatch(m -> progress.acknowledged().contains(m.participant())
@@ -341,7 +349,10 @@ final class PaxosTransition {
         }
     }
 
-    /** It aborts, and no acceptor has chosen that: no PREPARE has left, so nobody can have voted. */
+    /**
+     * Returns whether an aborting transaction has no outcome chosen by the acceptors, as when it aborted before PREPARE
+     * was sent and no member can have voted.
+     */
     private boolean wasNeverPrepared() {
         return ballots.tally().outcome() == null;
     }

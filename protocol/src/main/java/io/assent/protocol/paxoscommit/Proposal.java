@@ -6,12 +6,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a proposer asks to accept, in all instances at once: the list of participants with a value for each of them, or
- * ABORTED for the registrar alone.
+ * The values that a proposer asks the acceptors to accept, for all instances of a transaction at once. A proposal
+ * contains either the participant list with a value for each participant, or only ABORTED for the registrar.
  */
 public record Proposal(RegistrarValue registrar, SortedMap<String, BranchValue> branches) {
 
-    /** The abort of a transaction of which no list of participants is known. */
+    /** The proposal that aborts a transaction whose participant list is unknown. */
     public static final Proposal ABORT = new Proposal(new RegistrarValue.Aborted(), new TreeMap<>());
 
     public Proposal {

@@ -11,19 +11,22 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a proposer of a ballot above 0 may propose (3.3, step 2). Its proposal decides nothing before it is accepted. */
+/**
+ * Determines the proposal for a ballot above 0 (3.3, step 2). A proposal decides nothing until a majority accepts it.
+ */
 public final class Recovery {
 
     private Recovery() {}
 
     /**
-     * The only proposal that this ballot may have, once a majority has promised it: whatever may be chosen already is
-     * proposed again, and what is surely free becomes ABORTED.
+     * Returns the only safe proposal for a ballot that a majority has promised. Any value that may already be chosen is
+     * proposed again, and ABORTED is proposed for each instance in which nothing can have been chosen.
      *
-     * @param promises phase 1b of one transaction and one ballot, by who sent it; who is not in the list does not count
-     * @return null while they are no majority
-     * @throws IllegalArgumentException when they are not of one transaction and one ballot
-     * @throws IllegalStateException when two acceptors accepted different values in one ballot: agreement is lost
+     * @param promises the phase 1b replies for one transaction and ballot, by sender; senders that are not in the
+     *     acceptor list are ignored
+     * @return the proposal, or null if the promises are not a majority yet
+     * @throws IllegalArgumentException if the promises are for different transactions or ballots
+     * @throws IllegalStateException if two acceptors accepted different values in one ballot, which violates agreement
      */
     public static @Nullable Proposal propose(AcceptorList acceptors, Map<AcceptorId, AcceptorReply.Phase1b> promises) {
         if (!acceptors.isMajority(promises.keySet())) {
@@ -53,7 +56,7 @@ public final class Recovery {
         };
     }
 
-    /** Any of them, when they are all of one transaction and one ballot. */
+    /** Checks that all promises are for the same transaction and ballot, and returns one of them. */
     private static AcceptorReply.Phase1b sameBallot(SortedMap<AcceptorId, AcceptorReply.Phase1b> promises) {
         AcceptorReply.Phase1b first = promises.values().iterator().next();
         promises.forEach((from, promise) -> {
@@ -66,7 +69,7 @@ public final class Recovery {
         return first;
     }
 
-    /** The value of the highest ballot, or null when nobody accepted one. */
+    /** Returns the value accepted in the highest ballot, or null if no value was accepted. */
     private static <V> @Nullable V highest(
             TransactionId id, String instance, Stream<? extends @Nullable Acceptance<V>> acceptances) {
         Acceptance<V> highest = null;

@@ -3,13 +3,14 @@ package io.assent.protocol.paxoscommit;
 import java.util.Comparator;
 import java.util.List;
 
-/** What the instance of the registrar, r0, may choose: the frozen list of participants, or that there is none. */
+/** A value that can be chosen in the registrar's Paxos instance (r0): the frozen participant list, or an abort. */
 public sealed interface RegistrarValue {
 
     /**
-     * J: who votes.
+     * The list of participants that vote (J).
      *
-     * @param participants at least one, each once; kept sorted, so that equal sets are equal values
+     * @param participants at least one participant, without duplicates; stored in sorted order so that equal sets
+     *     compare equal
      */
     record Registered(List<Address> participants) implements RegistrarValue {
         public Registered {
@@ -30,7 +31,7 @@ public sealed interface RegistrarValue {
             }
         }
 
-        /** Whether the participant votes. */
+        /** Returns whether the participant is in the list. */
         public boolean contains(String participant) {
             return participants.stream()
                     .anyMatch(address -> address.participant().equals(participant));
@@ -38,13 +39,13 @@ public sealed interface RegistrarValue {
     }
 
     /**
-     * Who votes, and where its messages go.
+     * A voting participant and its endpoint.
      *
      * @param participant the participant id
-     * @param endpoint absolute URL
+     * @param endpoint the absolute URL to which the participant's messages are sent
      */
     record Address(String participant, String endpoint) {}
 
-    /** The transaction aborts, whoever takes part. */
+    /** Aborts the transaction regardless of its participants. */
     record Aborted() implements RegistrarValue {}
 }

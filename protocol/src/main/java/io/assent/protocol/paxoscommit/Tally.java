@@ -11,12 +11,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts acceptances of one transaction and tells what is chosen: a value is once F+1 acceptors of the list accepted it
- * in the same ballot, and then for ever. Immutable. It is the only proof of an outcome (Q8); "nobody voted" is none.
+ * Counts the acceptances for one transaction and determines which values are chosen.
+ *
+ * <p>A value is chosen, permanently, once F+1 acceptors in the list have accepted it in the same ballot. A chosen value
+ * is the only proof of an outcome (Q8); the absence of votes proves nothing. Instances are immutable.
  */
 public final class Tally {
 
-    /** The instance of the registrar; no participant has an empty id. */
+    /** The key of the registrar's instance. It cannot collide with a participant id, which is never empty. */
     private static final String REGISTRAR = "";
 
     private final AcceptorList acceptors;
@@ -27,7 +29,7 @@ public final class Tally {
         this.supports = supports;
     }
 
-    /** An instance in a ballot: it has one value. */
+    /** A Paxos instance and a ballot, which together can have only one value. */
     private record Claim(String instance, Ballot ballot) implements Comparable<Claim> {
 
         private static final Comparator<Claim> ORDER =
@@ -39,22 +41,22 @@ public final class Tally {
         }
     }
 
-    /** Who accepted it: a bit for each acceptor, by its index in the list. */
+    /** A value and the acceptors that accepted it, as a bit set indexed by position in the acceptor list. */
     private record Support(Object value, long by) {}
 
-    /** Nothing is accepted yet, as far as the caller knows. */
+    /** Creates an empty tally. */
     public static Tally of(AcceptorList acceptors) {
         return new Tally(acceptors, Collections.emptySortedMap());
     }
 
-    /** With votes that an acceptor accepted at ballot 0; who is not in the list does not count. */
+    /** Returns a tally that includes votes accepted at ballot 0. An acceptor that is not in the list is ignored. */
     public Tally with(AcceptorId from, AcceptorReply.VotesAccepted votes) {
         SortedMap<String, BranchValue> branches = new TreeMap<>();
         votes.prepared().forEach(participant -> branches.put(participant, BranchValue.PREPARED));
         return with(from, Ballot.ZERO, votes.registered(), branches);
     }
 
-    /** With a proposal that an acceptor accepted; who is not in the list does not count. */
+    /** Returns a tally that includes an accepted proposal. An acceptor that is not in the list is ignored. */
     public Tally with(AcceptorId from, Ballot ballot, Proposal proposal) {
         return with(from, ballot, proposal.registrar(), proposal.branches());
     }
@@ -81,9 +83,10 @@ public final class Tally {
     }
 
     /**
-     * The outcome, or null while it is not known.
+     * Returns the chosen outcome, or null if it is not known yet.
      *
-     * @throws IllegalStateException when both are chosen: agreement is lost, and the group must stop (Q3)
+     * @throws IllegalStateException if both outcomes are chosen; agreement has been violated and the group must stop
+     *     (Q3)
      */
     public @Nullable Outcome outcome() {
         boolean aborted = supports.entrySet().stream()
@@ -102,7 +105,9 @@ public final class Tally {
         return aborted ? Outcome.ABORTED : null;
     }
 
-    /** J, once it is chosen; null before, and when the registrar's instance chose ABORTED. */
+    /**
+     * Returns the chosen participant list (J), or null if none is chosen yet or the registrar's instance chose ABORTED.
+     */
     public @Nullable Registered registered() {
         return supports.entrySet().stream()
                 .filter(entry -> entry.getKey().instance().equals(REGISTRAR) && isChosen(entry.getValue()))

@@ -1,4 +1,4 @@
-/** Paxos Commit (Gray and Lamport, TODS 2006): what acceptors promise and accept, and what proposers make of it. */
+/** Paxos Commit (Gray and Lamport, TODS 2006): the state machines of the acceptors and of the proposing leader. */
 @NullMarked
 package io.assent.protocol.paxoscommit;
 
