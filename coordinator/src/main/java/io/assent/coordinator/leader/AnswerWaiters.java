@@ -12,21 +12,28 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Who waits for what of which transaction at one leader. Used by the loop only. */
+/**
+ * Holds a leader's pending responses until their transaction reaches the awaited phase or their record is applied.
+ *
+ * <p>Confined to the group's event loop.
+ */
 final class AnswerWaiters {
 
     private static final int MAX_WAITERS = 64;
 
     private final Map<TransactionId, List<Waiter>> waiters = new HashMap<>();
 
-    /** No more than there are records under way. */
+    /** Enlistments that are waiting for their log record. Bounded by the number of records in flight. */
     private final IdentityHashMap<LogRecord, Enlistment> enlistments = new IdentityHashMap<>();
 
     private record Enlistment(boolean isNew, CompletableFuture<LeaderAnswer> answer) {}
 
     private record Waiter(Group.Await await, CompletableFuture<LeaderAnswer> answer) {}
 
-    /** Lets a future wait; who gave up waiting makes room. */
+    /**
+     * Registers a response to be completed when the transaction reaches the awaited point. Waiters that have given up
+     * are removed first; if the transaction still has too many, the response is {@code OVERLOADED}.
+     */
     void await(TransactionId id, Group.Await await, CompletableFuture<LeaderAnswer> answer) {
         List<Waiter> list = waiters.computeIfAbsent(id, any -> new ArrayList<>(1));
         list.removeIf(waiter -> waiter.answer().isDone());
@@ -37,12 +44,18 @@ final class AnswerWaiters {
         }
     }
 
-    /** Lets an enlistment wait for its record: a participant that enlists itself relies on later leaders knowing of it. */
+    /**
+     * Delays the response to an enlistment until its record is applied. A participant that enlists itself relies on
+     * later leaders knowing about its branch.
+     */
     void await(LogRecord record, boolean isNew, CompletableFuture<LeaderAnswer> answer) {
         enlistments.put(record, new Enlistment(isNew, answer));
     }
 
-    /** Answers who waits for this record; who must ask again is told that the leader has changed. */
+    /**
+     * Completes the enlistment that is waiting for this record, if any. If the record did not take effect, the response
+     * is {@code LEADER_CHANGED}, so that the caller retries.
+     */
     void applied(LogRecord record, ApplyResult result, TransactionTable.@Nullable Entry entry) {
         if (enlistments.remove(record) instanceof Enlistment(var isNew, var answer)) {
             answer.complete(
@@ -52,7 +65,7 @@ final class AnswerWaiters {
         }
     }
 
-    /** Answers who waited for what the transaction has reached by now. */
+    /** Completes the waiters whose condition is met by the transaction's current phase. */
     void reached(TransactionTable.Entry entry) {
         List<Waiter> list = waiters.get(entry.role().id());
         if (list == null) {
@@ -70,7 +83,7 @@ final class AnswerWaiters {
         }
     }
 
-    /** Ends the waiting for a transaction that leaves without an answer. */
+    /** Completes the remaining waiters of a transaction that is leaving the table with {@code LEADER_CHANGED}. */
     void drop(TransactionTable.Entry entry) {
         List<Waiter> list = waiters.remove(entry.role().id());
         if (list != null) {
@@ -93,7 +106,7 @@ final class AnswerWaiters {
         };
     }
 
-    /** Tells everybody that this node leads no more. */
+    /** Completes all pending responses with {@code LEADER_CHANGED}. */
     void abandon() {
         waiters.values()
                 .forEach(list -> list.forEach(waiter -> waiter.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED)));

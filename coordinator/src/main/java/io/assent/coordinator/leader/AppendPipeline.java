@@ -13,9 +13,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one leader hands to the log. A record that somebody waits for goes out at once while nothing is under way, else with
- * what collects in a moment; one that nobody waits for goes along with the next. Each entry costs every replica a write and
- * a message, whatever it carries. Used by the loop only.
+ * Batches a leader's records into log entries and tracks the batches in flight. Every entry costs each replica a write
+ * and a message, regardless of how many records it contains.
+ *
+ * <p>A record that a caller is waiting for is appended immediately if no batch is in flight, and otherwise after a
+ * short collection delay. A record that nobody is waiting for joins the next batch, or is appended after a linger time.
+ *
+ * <p>Confined to the group's event loop.
  */
 final class AppendPipeline {
 
@@ -24,10 +28,10 @@ final class AppendPipeline {
     private static final int MAX_RECORDS = 128;
     private static final int MAX_BYTES = Log.MAX_ENTRY_BYTES - 8 * 1024;
 
-    /** How long records collect at most while an earlier batch is under way. */
+    /** The maximum time for which awaited records are collected while an earlier batch is in flight. */
     private static final long COLLECTING_MILLIS = 2;
 
-    /** How long a record that nobody waits for waits for others. */
+    /** The time for which a record that nobody is waiting for is held back, so that other records can join it. */
     private static final long LINGER_MILLIS = 20;
 
     private static final long NOT_SEEN = -1;
@@ -42,16 +46,15 @@ final class AppendPipeline {
     private long pausedUntil;
     private long lastFlush;
 
-    /** Whether somebody waits for a record that is pending. */
+    /** Whether a caller is waiting for one of the pending records. */
     private boolean awaited;
 
-    /** Since when there are pending records, or {@link #NOT_SEEN}; counts while nobody waits for them. */
+    /** The start of the linger time of the pending records, or {@link #NOT_SEEN} until the next flush sets it. */
     private long pendingSince;
 
-    /** A batch under way. */
+    /** A batch in flight, with the read barriers that complete when it is applied. */
     record Batch(List<LogRecord> records, List<CompletableFuture<LeaderAnswer>> barriers) {}
 
-    /** What the leader of this term hands over. */
     AppendPipeline(Log log, long term) {
         this.log = log;
         this.term = term;
@@ -65,22 +68,22 @@ final class AppendPipeline {
         awaited |= !(record instanceof LogRecord.OfTransaction one && one.mayWait());
     }
 
-    /** Somebody waits for what is pending after all. */
+    /** Marks the pending records as awaited, so that they are appended without lingering. */
     void hurry() {
         awaited = true;
     }
 
-    /** Completes the future when an entry that is appended from now on is applied. */
+    /** Registers a read barrier, which completes when an entry appended after this call has been applied. */
     void addBarrier(CompletableFuture<LeaderAnswer> barrier) {
         barriers.add(barrier);
     }
 
-    /** When a batch was handed over last. */
+    /** Returns the time at which the last batch was submitted to the log. */
     long lastFlush() {
         return lastFlush;
     }
 
-    /** Whether nothing waits and nothing is under way. */
+    /** Returns whether no records or barriers are pending and no batch is in flight. */
     boolean isIdle() {
         return pending.isEmpty() && barriers.isEmpty() && inFlight.isEmpty();
     }
@@ -89,13 +92,16 @@ final class AppendPipeline {
         return pending.size();
     }
 
-    /** How long until {@link #flush} has something to do again that waits for time alone; a large number for never. */
+    /**
+     * Returns the milliseconds until {@link #flush} can submit the next batch, or {@link Long#MAX_VALUE} if nothing is
+     * pending or a batch in flight must finish first.
+     */
     long millisUntilResume(long now) {
         boolean waiting = !pending.isEmpty() || !barriers.isEmpty();
         return waiting && inFlight.size() < MAX_IN_FLIGHT ? Math.max(1, due() - now) : Long.MAX_VALUE;
     }
 
-    /** When the pending records are to go out. */
+    /** Returns the time at which the pending records should be submitted. */
     private long due() {
         boolean someoneWaits = awaited || !barriers.isEmpty();
         long ready = 0;
@@ -135,13 +141,16 @@ final class AppendPipeline {
         log.append(id, term, records);
     }
 
-    /** The batch whose result has come, or null when it was not of this leader. */
+    /** Removes and returns a batch whose result has arrived, or returns null if this leader did not submit it. */
     @Nullable
     Batch finish(Log.BatchId id) {
         return inFlight.remove(id);
     }
 
-    /** Puts what was surely not appended, or whose fate nobody knows, in line again: records are idempotent (G3). */
+    /**
+     * Requeues a batch that was rejected or whose result is unknown, and pauses before the retry. Retrying is safe
+     * because records are idempotent (G3).
+     */
     void again(Batch batch, boolean unknown, long now) {
         for (int i = batch.records().size() - 1; i >= 0; i--) {
             pending.addFirst(batch.records().get(i));
@@ -151,13 +160,13 @@ final class AppendPipeline {
         pausedUntil = now + (unknown ? UNKNOWN_PAUSE_MILLIS : REFUSAL_PAUSE_MILLIS);
     }
 
-    /** Tells who waits at a barrier that this node leads no more. */
+    /** Completes all pending and in-flight read barriers with {@code LEADER_CHANGED}. */
     void abandon() {
         inFlight.values().forEach(batch -> barriers.addAll(batch.barriers()));
         barriers.forEach(barrier -> barrier.complete(LeaderAnswer.Plain.LEADER_CHANGED));
     }
 
-    /** At most this many bytes; texts count three bytes a character. */
+    /** Returns an upper bound on the encoded size of a record, counting three bytes per character of a string. */
     static int sizeOf(LogRecord record) {
         return switch (record) {
             case LogRecord.Enrolled r ->

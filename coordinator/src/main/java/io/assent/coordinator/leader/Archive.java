@@ -2,14 +2,19 @@ package io.assent.coordinator.leader;
 
 import java.util.function.Supplier;
 
-/** Who keeps what has ended when the leader forgets it. Called by the loop: returns at once, and never fails. */
+/**
+ * Stores finished transactions so that they can be queried after the leader has evicted them from memory.
+ *
+ * <p>Called on the group's event loop. Implementations must not block or throw.
+ */
 @FunctionalInterface
 public interface Archive {
 
     /**
-     * Takes a transaction that has left the leader's table; once more when an operator resolves a branch of it later.
+     * Stores a transaction that has left the leader's table. Called again for the same transaction if an operator later
+     * resolves one of its branches.
      *
-     * @param timeline reads what happened to it, on any thread
+     * @param timeline supplies the transaction's timeline; may be called on any thread
      */
     void add(Transaction transaction, Supplier<Timeline> timeline);
 }

@@ -3,23 +3,23 @@ package io.assent.coordinator.leader;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Copies of the groups of this node, from which they can be founded anew when every replica is lost. */
+/** Creates backups of the groups hosted on this node, from which a group can be restored if all replicas are lost. */
 public interface Backups {
 
     /**
-     * Copies what the replica of a group has applied; the group goes on meanwhile. Waits for the disk.
+     * Creates a backup of the state that the local replica has applied. Blocks on disk I/O; the group keeps running.
      *
-     * @param group its number; this node holds a replica of it
-     * @param index of an entry that is applied here: the copy holds it, and all before
-     * @throws IOException when there is no copy
+     * @param group the number of a group that this node hosts
+     * @param index the index of a locally applied entry; the backup includes that entry and all earlier ones
+     * @throws IOException if the backup could not be created
      */
     Backup take(int group, long index) throws IOException;
 
     /**
-     * A copy.
+     * An open backup of one group.
      *
-     * @param content to be closed by who reads it; it stays whole whatever the group does
-     * @param length of the content in bytes
+     * @param content the backup's bytes, unaffected by later changes to the group; the caller must close the stream
+     * @param length the length of the content in bytes
      */
     record Backup(InputStream content, long length) {}
 }

@@ -11,45 +11,56 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A protocol at the leader of one term: it gives each transaction its role, and does what roles need beside log and
- * delivery. Where the log decides, the first two methods are all of it. Used by the loop only.
+ * Plugs a commit protocol into the leader of one term. An implementation creates the coordinator role of each
+ * transaction and performs any work that those roles need beyond log appends and message delivery.
+ *
+ * <p>A protocol whose decision is a log record only implements {@link #begin} and {@link #takeOver}. Confined to the
+ * group's event loop.
  */
 public interface CommitProtocol {
 
-    /** The first step of a transaction that is born now, while it {@link #isReady}. */
+    /** Returns the first step of a new transaction. Called only after {@link #isReady} has returned true. */
     Step begin(Origin origin);
 
-    /** The first step of one that the log holds open since an earlier term. */
+    /** Returns the first step of a transaction that an earlier leader left open in the log. */
     Step takeOver(OpenTransaction found, Origin origin);
 
-    /** The first step to find out what became of one that is not led here; null when the log tells. */
+    /**
+     * Returns the first step of recovering the outcome of a transaction that is not in the leader's table, or null if
+     * no recovery is needed or possible. By default the log alone determines the outcome.
+     */
     default @Nullable Step recover(Origin origin) {
         return null;
     }
 
     /**
-     * Whether transactions may be born.
+     * Returns whether new transactions can begin. If not, the protocol takes responsibility for the request and either
+     * runs {@code again} or completes {@code answer}.
      *
-     * @param again if not, called in the loop when they may be
-     * @param answer or completed, when that is not to be expected
+     * @param again retries the request; run on the event loop once the protocol is ready
+     * @param answer the request's response; completed if the protocol is not expected to become ready
      */
     default boolean isReady(Runnable again, CompletableFuture<LeaderAnswer> answer) {
         return true;
     }
 
-    /** Asks replicas what a role asks newly, until they have answered or it does not ask any more. */
+    /** Sends a role's new requests to replicas, and retries each until it succeeds or the role no longer needs it. */
     default void ask(TransactionId id, List<ReplicaRequest> fresh) {}
 
-    /** Does what is due, in each turn of the loop; returns when more is, in milliseconds since 1970. */
+    /**
+     * Performs any work that is due. Called in every iteration of the event loop.
+     *
+     * @return the time at which more work is due, in epoch milliseconds
+     */
     default long work(long now) {
         return Long.MAX_VALUE;
     }
 
-    /** How far the horizon may move now, on the way to the one that is wanted. */
+    /** Returns how far the retention horizon may advance now, at most to {@code wanted}. */
     default Horizon forget(Horizon wanted, long now) {
         return wanted;
     }
 
-    /** The leader ends: who waits here is told so. */
+    /** Releases the protocol when the leader steps down, and completes any requests that are waiting for it. */
     default void retire() {}
 }

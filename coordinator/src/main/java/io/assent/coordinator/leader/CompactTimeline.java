@@ -7,15 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timeline of one transaction while it is in memory, where there are hundreds of thousands: about five bytes an
- * event. The loop writes, any thread reads, and neither waits for the other.
+ * Stores the in-memory timeline of one transaction in about five bytes per event, because a leader holds hundreds of
+ * thousands of timelines. The event loop writes and any thread may read, without locking.
  *
- * <p>An event is its type in one byte, then three numbers of one byte or more: milliseconds since the first event, and
- * the places of branch and detail among the words, from 1. The words are mostly texts that the transaction holds anyway.
+ * <p>An event is encoded as a one-byte type followed by three variable-length integers: the milliseconds since the
+ * first event, and the positions of the branch and the detail in a string table (starting at 1; 0 means none). Most of
+ * those strings are instances that the transaction already references.
  */
 final class CompactTimeline {
 
-    /** About 1,600 events. A transaction with 128 branches, which is as many as it has by default, comes to 900. */
+    /** Room for about 1,600 events. A transaction with 128 branches, the default maximum, produces about 900. */
     static final int MOST_BYTES = 8_192;
 
     private static final List<Timeline.Type> TYPES = List.of(Timeline.Type.values());
@@ -23,20 +24,20 @@ final class CompactTimeline {
 
     private long start;
 
-    // Volatile, so that whoever reads a longer array sees what was copied to it.
+    // Volatile, so that a reader that sees a grown array also sees the contents copied into it.
     private volatile byte[] events = new byte[48];
     private volatile @Nullable String[] words = new String[4];
     private int wordCount;
     private int size;
     private boolean full;
 
-    /** Up to where {@link #readNew} has read. */
+    /** The offset up to which {@link #readNew} has returned events. */
     private int told;
 
-    /** How much of the arrays may be read. Written last, so that whoever reads it first sees what it stands for. */
+    /** The number of event bytes that readers may access. Written last and read first, which publishes the data. */
     private volatile int published;
 
-    /** A place in the bytes, from which numbers are read. */
+    /** A read position in the encoded events. */
     private static final class Cursor {
         private final byte[] bytes;
         private int at;
@@ -61,7 +62,7 @@ final class CompactTimeline {
         }
     }
 
-    /** Notes an event, unless there are too many: then the timeline is incomplete. */
+    /** Records an event. If the size limit has been reached, drops the event and marks the timeline incomplete. */
     void add(long now, Timeline.Type type, @Nullable String branch, @Nullable String detail) {
         if (size + LONGEST_EVENT > MOST_BYTES) {
             full = true;
@@ -71,7 +72,7 @@ final class CompactTimeline {
         append(now, type, branchAt, detail == null ? 0 : placeOf(detail));
     }
 
-    /** Notes that a message to a branch was tried in vain; what says so of the tries before gives way to it. */
+    /** Records a failed delivery attempt. If the branch's last event is also a retry, only its error is replaced. */
     void addRetry(long now, String branch, String error) {
         int branchAt = placeOf(branch);
         int last = detailOfLastRetry(branchAt);
@@ -81,7 +82,7 @@ final class CompactTimeline {
         } else if (size + LONGEST_EVENT > MOST_BYTES) {
             full = true;
         } else {
-            // It has a place of its own, where the next error is written.
+            // The error gets its own slot in the string table, because the next error overwrites it.
             append(now, Timeline.Type.RETRIED, branchAt, addWord(error));
         }
     }
@@ -127,7 +128,7 @@ final class CompactTimeline {
         return wordCount;
     }
 
-    /** The place of its detail when the last event of the branch is a retry, else 0. */
+    /** Returns the string table position of the detail if the branch's last event is a retry, otherwise 0. */
     private int detailOfLastRetry(int branch) {
         Cursor cursor = new Cursor(events);
         int found = 0;
@@ -143,14 +144,14 @@ final class CompactTimeline {
         return found;
     }
 
-    /** What is noted by now. Any thread. */
+    /** Returns the events recorded so far. May be called on any thread. */
     Timeline read() {
         List<Event> read = read(0, published);
         boolean whole = !full && !read.isEmpty() && read.getFirst().type() == Timeline.Type.BEGUN;
         return new Timeline(read, whole);
     }
 
-    /** What was noted since the last call. The loop only. */
+    /** Returns the events recorded since the previous call. Must be called on the event loop. */
     List<Event> readNew() {
         List<Event> read = read(told, size);
         told = size;

@@ -6,66 +6,68 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings messages to participants over lanes, one for each endpoint, and their replies back. A message that got no
- * reply is sent again by its lane until it is answered, replaced, or withdrawn.
+ * Delivers protocol messages to participants and passes their replies back to the leader.
+ *
+ * <p>Each endpoint has its own queue, called a lane. A lane retries a message until it receives a matching reply, or
+ * until the message is replaced or withdrawn.
  */
 public interface Delivery extends Endpoints {
 
-    /** How many messages wait in one lane at most. */
+    /** The maximum number of messages queued in one lane. */
     int LANE_CAPACITY = 1_024;
 
     /**
-     * Where a message goes.
+     * The destination of a message.
      *
-     * @param participant the participant id, for metrics and the breaker
-     * @param endpoint absolute URL
-     * @param fallbackEndpoint for messages of the second phase when the endpoint refuses connections, or null
+     * @param participant the participant id, used for metrics and the circuit breaker
+     * @param endpoint the participant's absolute URL
+     * @param fallbackEndpoint the URL for second-phase messages if the endpoint refuses connections, or null
      */
     record Address(
             String participant, String endpoint, @Nullable String fallbackEndpoint) {}
 
-    /** A message and where it goes. */
+    /** A message and its destination. */
     record Outbound(Address to, Message message) {}
 
     /**
-     * Offers messages to the lane of one endpoint; a newer message of a branch replaces an older one.
+     * Offers messages to the lane of one endpoint. A newer message for a branch replaces an older one.
      *
-     * @param messages all for the same endpoint
-     * @param listener who is told of replies, and when the lane has room again
-     * @return how many were taken, from the first on; less than all when the lane is full: the endpoint is behind, and
-     *     {@link Listener#laneFree} follows once
+     * @param messages the messages, all addressed to that endpoint
+     * @param listener notified of replies, and when the lane has capacity again
+     * @return the number of messages accepted from the start of the list. If the lane could not accept all of them,
+     *     {@link Listener#laneFree} is called once later
      */
     int offer(String endpoint, List<Outbound> messages, Listener listener);
 
     /**
-     * Takes a message that no transaction owes. What finds no room is dropped, and {@link Listener#laneFree} need not
-     * follow.
+     * Sends a best-effort message that no transaction is waiting on. If there is no capacity, the message is dropped
+     * and {@link Listener#laneFree} is not guaranteed to follow.
      */
     void tell(Outbound outbound, Listener listener);
 
-    /** Withdraws what still waits for these branches of a group's table that was replaced. */
+    /** Withdraws all queued messages that were offered with this listener. Called when a leader steps down. */
     void withdraw(Listener listener);
 
-    /** Withdraws a message that is owed no more, though nothing answered it. */
+    /** Withdraws a message that has not been replied to but is no longer needed. */
     void withdraw(String endpoint, Message message, Listener listener);
 
-    /** Why an endpoint does not answer now, in a sentence for an operator; null when nothing is known to be wrong. */
+    /** Returns a sentence for operators on why an endpoint is not responding, or null if no problem is known. */
     @Nullable
     String obstacle(String endpoint);
 
-    /** What the runtime is told, on threads of the delivery; implementations return at once and never throw. */
+    /** Receives delivery results on the delivery threads. Implementations must not block or throw. */
     interface Listener {
-        /** A reply to a message, already taken off its lane if it answers it. */
+        /** Called when a reply arrives. If the reply settles the message, the message has already left its lane. */
         void replied(Message message, Reply reply);
 
         /**
-         * A message could not be delivered now; its lane goes on trying.
+         * Called when a delivery attempt fails. The lane keeps retrying.
          *
-         * @param error what was wrong, in words for an operator
+         * @param error a description of the failure for operators
          */
         void failed(Message message, String error);
 
-        /** The lane of an endpoint has room again. */
+        /** Called when an endpoint's lane has capacity again. */
         void laneFree(String endpoint);
     }
 }

@@ -3,14 +3,17 @@ package io.assent.coordinator.leader;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How the endpoints of participants answer this node: for operators, nothing is decided by it. */
+/**
+ * Reports the health of participant endpoints as seen by this node. For operators only; no protocol decision depends on
+ * it.
+ */
 @FunctionalInterface
 public interface Endpoints {
 
-    /** The endpoints to which something is sent, or was sent lately; in no order. */
+    /** Returns the endpoints with current or recent traffic, in no particular order. */
     List<Endpoint> endpoints();
 
-    /** The states of a circuit breaker; their names are on the wire. */
+    /** The state of a circuit breaker. The constant names are part of the API. */
     enum Breaker {
         CLOSED,
         HALF_OPEN,
@@ -18,13 +21,13 @@ public interface Endpoints {
     }
 
     /**
-     * An endpoint.
+     * The delivery status of one endpoint.
      *
-     * @param url as participants named it
-     * @param waiting how many messages wait for it
-     * @param failing whether the last request to it failed
-     * @param obstacle why it does not answer now, in a sentence for an operator; null when nothing is known to be wrong
-     * @param breaker whether requests are let through to it
+     * @param url the URL as provided by the participants
+     * @param waiting the number of queued messages
+     * @param failing whether the last request failed
+     * @param obstacle a sentence for operators on why the endpoint is not responding, or null if no problem is known
+     * @param breaker the state of the endpoint's circuit breaker
      */
     record Endpoint(
             String url,

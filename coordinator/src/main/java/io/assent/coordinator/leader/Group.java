@@ -14,37 +14,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group on this node, as the REST layer sees it. Requests change transactions and are answered by the loop of the
- * group's leader; reads are answered on the caller's thread from what is applied here. Futures never fail and are
- * completed by the loop; a caller that stops waiting cancels its future.
+ * The interface through which the REST layer accesses one replication group on this node.
+ *
+ * <p>Requests that change transactions are processed by the event loop of the group's leader. Their futures never
+ * complete exceptionally, and a caller that stops waiting should cancel its future. Reads run on the caller's thread
+ * against local state.
  */
 public interface Group {
 
-    /** Until when a commit request waits. */
+    /** The point at which a commit request receives its response. */
     enum Await {
-        /** Until the outcome is known. */
+        /** Respond as soon as the outcome is known. */
         DECISION,
-        /** Until every branch has acknowledged a commit; an abort is answered at once. */
+        /** Respond when every branch has acknowledged the commit. An abort is reported without that wait. */
         COMPLETION
     }
 
     /**
-     * What an operator tells of a branch.
+     * An operator's manual resolution of a branch.
      *
-     * @param outcome what its data are now
-     * @param operator who he is
-     * @param reason why, in his words
-     * @param caller who asked for it, as far as the node can tell
+     * @param outcome the outcome that the participant's data now reflects
+     * @param operator the operator's name
+     * @param reason the operator's explanation
+     * @param caller the identity of the caller, as far as the node can determine it
      */
     record Resolution(String participant, Outcome outcome, String operator, String reason, String caller) {}
 
     /**
-     * What a begin asks for.
+     * The parameters of a begin request.
      *
-     * @param protocol which commit protocol it runs
-     * @param timeoutMillis 1 or more
-     * @param key idempotency key, or null
-     * @param digest digest of the request's body; with a key only, else null
+     * @param protocol the commit protocol to use
+     * @param timeoutMillis the transaction timeout; at least 1
+     * @param key the idempotency key, or null
+     * @param digest the digest of the request body if there is a key, otherwise null
      */
     record Begin(
             Protocol protocol,
@@ -53,89 +55,98 @@ public interface Group {
             @Nullable String key,
             @Nullable String digest) {}
 
-    /** The group's number. */
+    /** Returns the group number. */
     int number();
 
-    /** Begins a transaction: {@link LeaderAnswer.Shown}, {@link LeaderAnswer.KeyTaken} or {@link LeaderAnswer.Plain}. */
+    /**
+     * Begins a transaction. The response is a {@link LeaderAnswer.Shown}, {@link LeaderAnswer.KeyTaken} or
+     * {@link LeaderAnswer.Plain}.
+     */
     CompletableFuture<LeaderAnswer> begin(Begin begin);
 
     /**
-     * Enlists a branch; {@code created} tells whether it is new.
+     * Enlists a branch. The {@code created} flag of the response indicates whether the branch is new.
      *
-     * @param most how many branches the transaction may have
+     * @param most the maximum number of branches that the transaction may have
      */
     CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int most);
 
     /**
-     * Asks for commit; answered when {@code await} is over, or at once when the request is refused.
+     * Requests a commit. Responds at the point given by {@code await}, or immediately if the request is rejected.
      *
-     * @param branches the whole set that the initiator saw, or null
+     * @param branches the complete set of branches that the initiator saw, or null
      */
     CompletableFuture<LeaderAnswer> commit(TransactionId id, @Nullable List<CommitMember> branches, Await await);
 
     /**
-     * Asks for abort; answered when the outcome is known.
+     * Requests an abort. Responds when the outcome is known.
      *
-     * @param branches those that the initiator saw; who is not enlisted is told as well
+     * @param branches the branches that the initiator saw; these are notified even if they are not enlisted
      */
     CompletableFuture<LeaderAnswer> abort(TransactionId id, AbortReason reason, List<CommitMember> branches);
 
-    /**
-     * Ends what is stuck because of a branch, as an operator tells; answered when the log has it.
-     */
+    /** Applies an operator's resolution to a branch that blocks a transaction. Responds once the log has applied it. */
     CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution);
 
     /**
-     * Lets the leader find out the outcome of a transaction of acceptors that is not known here (Q4); does nothing where
-     * nothing is to be found out, or this node does not lead. Returns at once; the outcome is there later.
+     * Starts recovering the outcome of a Paxos Commit transaction that is unknown to this node (Q4). Returns
+     * immediately; the outcome becomes readable later. Does nothing if there is nothing to recover or this node is not
+     * the leader.
      */
     void settle(TransactionId id);
 
-    /** {@link LeaderAnswer.Barrier} when this node leads and everything acknowledged before this call is applied here. */
+    /**
+     * Requests a read barrier. If this node is the leader, responds with {@link LeaderAnswer.Barrier} once everything
+     * acknowledged before this call has been applied locally.
+     */
     CompletableFuture<LeaderAnswer> barrier();
 
-    /** The transaction as this node knows it now, or null where it can show none. */
+    /** Returns this node's current view of a transaction, or null if it has none. */
     @Nullable
     Transaction show(TransactionId id);
 
-    /** The same for one whose outcome this node has proved, of which it may know nothing else. */
+    /**
+     * Returns a view of a transaction whose outcome this node has proved. Falls back to that outcome alone if no
+     * details are available.
+     */
     default Transaction show(TransactionId id, OutcomeReader.Answer proved) {
         Transaction shown = show(id);
         return shown == null || shown.outcome() == null ? Transaction.finished(id, proved) : shown;
     }
 
-    /** What has happened to a transaction, as far as this node has led it and remembers it. */
+    /** Returns the events that the current leader on this node has recorded and still holds for a transaction. */
     Timeline timeline(TransactionId id);
 
     /**
-     * The transactions that are not finished: at the leader all of them, elsewhere those that the log tells of. On the
-     * caller's thread, without disturbing the loop; one that goes on meanwhile may come twice.
+     * Streams the unfinished transactions: all of them on the leader, and those recorded in the log on a follower. Runs
+     * on the caller's thread without blocking the event loop, so a transaction that progresses concurrently may appear
+     * twice.
      */
     Stream<Listed> open();
 
-    /** The transactions that have ended lately, as far as this leader remembers them; nothing elsewhere. */
+    /** Streams the recently finished transactions that the leader still holds in memory. Empty on a follower. */
     Stream<Listed> ended();
 
-    /** What this node can prove of the outcome (rules U1 to U5). */
+    /** Returns what this node can prove about a transaction's outcome (rules U1 to U5). */
     OutcomeReader.Answer outcome(TransactionId id);
 
-    /** The state that is applied here. */
+    /** Returns the replicated state as applied on this node. */
     GroupState state();
 
-    /** The index of the last entry applied here. */
+    /** Returns the index of the last entry applied on this node. */
     long appliedIndex();
 
-    /** Who leads. */
+    /** Returns the group's leadership as known to this node. */
     Log.Leadership leadership();
 
-    /** Whether this node leads it, and is ready to answer. */
+    /** Returns whether this node leads the group and is ready to serve requests. */
     default boolean isLedHere() {
         return leadership().ready();
     }
 
-    /** How long ago this node received the last entry of the present leader that is applied here; ms. */
+    /** Returns the milliseconds since this node received the last entry that it has applied from the current leader. */
     long staleMillis();
 
-    /** How many transactions are open at this leader; 0 elsewhere. */
+    /** Returns the number of transactions in the leader's table, or 0 if this node is not the leader. */
     int openTransactions();
 }

@@ -16,11 +16,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads on any thread: the leader's table where this node leads, then the applied state (rules U1 to U5). Nothing is
- * copied and nothing locked, so in a listing a transaction that goes on meanwhile may be seen as it was, or twice.
+ * Serves reads of a group's transactions on any thread. Consults the leader's table first, if this node is the leader,
+ * and then the applied state (rules U1 to U5).
+ *
+ * <p>Reads take no locks and no snapshot. In a listing, a transaction that progresses concurrently may therefore appear
+ * in an earlier state, or twice.
  */
 record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClock clock) {
-    /** The transaction as this node can show it, or null. */
+    /** Returns this node's view of a transaction, or null if it has none. */
     @Nullable
     Transaction show(TransactionId id) {
         TransactionTable.Entry entry = table == null ? null : table.get(id);
@@ -42,7 +45,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         };
     }
 
-    /** What this leader has noted of a transaction, or {@link Timeline#NONE}. */
+    /** Returns the timeline that this leader has recorded for a transaction, or {@link Timeline#NONE}. */
     Timeline timeline(TransactionId id) {
         TransactionTable.Entry known = table == null ? null : table.getOrRecent(id);
         return known == null || known.begun() != null
@@ -62,7 +65,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
                 : new OutcomeReader.Answer(Status.ABORTED, entry.role().reason(), List.of());
     }
 
-    /** Those that are not finished. */
+    /** Streams the unfinished transactions. */
     Stream<Listed> open() {
         TransactionTable led = table;
         if (led == null) {
@@ -71,7 +74,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         Stream<Listed> atWork = led.entries().stream()
                 .filter(entry -> entry.begun() == null)
                 .map(entry -> listed(entry.role(), () -> Situation.of(entry, sinceOf(entry))));
-        // What the leader has not taken over yet, and what it has ended, but for a heuristic outcome.
+        // Open in the log but not in the table: either not adopted yet, or finished except for a heuristic outcome.
         Stream<Listed> others = state.open().stream()
                 .filter(open -> !led.contains(open.id()))
                 .map(open -> {
@@ -83,7 +86,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         return Stream.concat(atWork, others);
     }
 
-    /** Those that have ended lately, as far as the leader remembers them: of each outcome the last one first. */
+    /** Streams the recently finished transactions that the leader still holds, newest first within each outcome. */
     Stream<Listed> ended() {
         return table == null
                 ? Stream.empty()

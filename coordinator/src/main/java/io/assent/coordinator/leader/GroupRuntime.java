@@ -19,15 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group on this node: its mailbox, and the one thread that works it off. Each turn hands all that has come to the
- * {@link Leader} while there is one, then lets it write and send what came of it. Nothing else touches a transaction.
+ * Runs the event loop of one replication group on this node.
+ *
+ * <p>Requests and notifications are queued in a {@link Mailbox} and processed by a single thread. Each iteration passes
+ * the queued events to the current {@link Leader}, if this node leads the group, and then lets it append the resulting
+ * records and send the resulting messages. No other thread modifies a transaction.
  */
 public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupRuntime.class);
     private static final long LONGEST_WAIT_MILLIS = 1_000;
 
-    /** With more open transactions than this, requests and replies come in batches. */
+    /** Above this number of open transactions, requests and replies tend to arrive in bursts, so the loop lingers. */
     private static final int MANY = 16;
 
     private static final long LINGER_NANOS = 200_000;
@@ -43,10 +46,10 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private long lastTerm;
 
     /**
-     * A runtime that begins with {@link #start}.
+     * Creates a runtime, which processes nothing until {@link #start} is called.
      *
-     * @param paxosCommit PAXOS_COMMIT at each of its leaders
-     * @param settings how its leader works
+     * @param paxosCommit creates the PAXOS_COMMIT implementation for each new leader
+     * @param settings the settings passed to each leader
      */
     public GroupRuntime(
             int number,
@@ -63,10 +66,10 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     /**
-     * Begins to work off what comes.
+     * Starts the event loop.
      *
-     * @param onFailure told when the loop dies, a sentence and its cause. It must end the node: the log would go on leading
-     *     the group, and nobody would be answered
+     * @param onFailure called with a message and the cause if the loop dies. It must shut down the node, because the
+     *     replica would otherwise remain the Raft leader without responding to any request
      */
     public void start(BiConsumer<String, Throwable> onFailure) {
         thread.setUncaughtExceptionHandler(
@@ -75,7 +78,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         thread.start();
     }
 
-    /** Ends the loop, within 5 s; who still waits is told that the leader changed. */
+    /** Stops the event loop, waiting up to 5 seconds. Pending requests are completed with {@code LEADER_CHANGED}. */
     @Override
     public void close() {
         closed = true;
@@ -104,9 +107,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     /**
-     * Lets the rest of a batch follow what woke the loop, which would else get a message and an entry of the log for itself
-     * alone. Requests that queue for a processor are on their way too: an empty task gets its turn about when they have had
-     * theirs, and at once where a processor is free.
+     * Pauses briefly so that the rest of a burst can arrive. Otherwise the event that woke the loop would get a message
+     * and a log entry of its own.
+     *
+     * <p>Requests whose threads are waiting for a processor are part of the burst too. An empty virtual thread runs at
+     * about the time when they have run, or immediately if a processor is idle.
      */
     private static void linger() {
         LockSupport.parkNanos(LINGER_NANOS);
@@ -125,7 +130,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private void handle(Notification notification) {
         switch (notification) {
             case Notification.Gained gained -> {
-                // A term's table is made once: another one of the same term would answer for numbers it never issued.
+                // Create at most one table per term. A second one would report on sequence numbers that it never
+                // issued.
                 if (gained.term() > lastTerm) {
                     lastTerm = gained.term();
                     retire();
@@ -163,7 +169,10 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         }
     }
 
-    /** Before there is another one. The leader object stays as it is: readers may still hold its table (U2). */
+    /**
+     * Retires the current leader, if any. Must precede the creation of a new one. The old leader's table is not
+     * cleared, because readers may still hold it (U2).
+     */
     private void retire() {
         Leader old = leader;
         leader = null;

@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A group's leader for one term: it finds the transaction that a request, a reply, an applied record or a timer is
- * about, and has {@link TransactionDriver} take its step. Used by the loop only;
- * {@link #table} is read by any thread.
+ * Leads one group for one Raft term. Routes each request, participant reply, applied record and timer to its
+ * transaction, and has {@link TransactionDriver} execute the resulting step.
+ *
+ * <p>Confined to the group's event loop, except that any thread may read {@link #table}.
  */
 final class Leader {
 
@@ -47,7 +48,7 @@ final class Leader {
     private final StateAnswers stateAnswers;
     private final Protocols protocols;
 
-    /** What a leader works with. */
+    /** The collaborators and settings shared by the successive leaders of a group on this node. */
     record Context(
             int group,
             Log log,
@@ -86,7 +87,7 @@ final class Leader {
         return context.log().state();
     }
 
-    /** Founds the group: until this is applied nothing is begun. */
+    /** Queues the record that initializes a new group. No transaction can begin until it has been applied. */
     private void found() {
         SecureRandom secure = new SecureRandom();
         byte[] key = new byte[IncarnationKey.LENGTH];
@@ -103,7 +104,7 @@ final class Leader {
         return table;
     }
 
-    /** Ends this leader: it says nothing more to anyone, and its table stays as it is. */
+    /** Withdraws this leader's queued messages and completes its pending requests. The table is left unchanged. */
     void retire() {
         context.delivery().withdraw(outbox);
         driver.abandon();
@@ -112,14 +113,19 @@ final class Leader {
         table.entries().forEach(TransactionTable.Entry::abandon);
     }
 
-    /** Does what time and take-over ask for, then writes and sends; true when another leader was found to own it all. */
+    /**
+     * Fires due timers, continues adopting earlier leaders' transactions, runs periodic work, and flushes the log
+     * pipeline and the outbox.
+     *
+     * @return true if this leader has been deposed
+     */
     boolean work() {
         long now = context.now();
         for (TransactionTable.Entry due = table.due(now); due != null; due = table.due(now)) {
             driver.advance(due, due.role().on(new CoordinatorEvent.TimerFired(outbox.obstacles(due)), now));
         }
         for (int i = 0; i < TAKE_OVERS_A_TURN && found.hasNext(); i++) {
-            // The iterator may be behind: what counts is what stands now.
+            // The iterator may be stale, so look up the current state.
             TransactionId id = found.next().id();
             OpenTransaction open = state().open(id);
             if (open != null && id.birthTerm() < table.term() && !table.contains(id)) {
@@ -140,7 +146,7 @@ final class Leader {
         return driver.isDeposed();
     }
 
-    /** Keeps followers fresh for bounded reads: an entry comes at least once in a heartbeat. */
+    /** Appends an empty entry if the log has been idle for a heartbeat interval, which keeps bounded reads fresh. */
     private void beat(long now) {
         long interval = context.settings().heartbeat().toMillis();
         if (interval > 0 && pipeline.isIdle() && now - pipeline.lastFlush() >= interval) {
@@ -160,7 +166,7 @@ final class Leader {
         return Math.max(0, Math.min(next - now, pipeline.millisUntilResume(now)));
     }
 
-    // What log and delivery tell
+    // Notifications from the log and from delivery
 
     void handle(Notification.OfBatch result) {
         AppendPipeline.Batch batch = pipeline.finish(result.batch());
@@ -239,7 +245,10 @@ final class Leader {
         }
     }
 
-    /** A participant has forgotten the transaction: by right if the log has ended it, else that is an alert. */
+    /**
+     * Handles an EXPIRED reply. It is legitimate if the log has already finished the transaction. Otherwise the
+     * participant has forgotten an unfinished transaction, which is logged as an error.
+     */
     private void expired(TransactionTable.Entry entry, Message message) {
         look(entry);
         boolean alarming = message instanceof Message.Prepare
@@ -254,7 +263,10 @@ final class Leader {
         }
     }
 
-    /** Records of an earlier leader, which were on their way, may have ended what this one still tells (L7). */
+    /**
+     * Checks the applied state of a transaction whose participants are still being contacted. Records that an earlier
+     * leader had in flight may have finished it already (L7).
+     */
     private void look(TransactionTable.Entry entry) {
         CoordinatorRole role = entry.role();
         if (!isTelling(role.phase())) {
@@ -301,7 +313,8 @@ final class Leader {
         GroupState.KeyedBegin before = key == null ? null : state().begunUnder(key);
         if (before != null) {
             boolean same = before.digest().equals(begin.digest());
-            // Only who holds the key may know of it: the answer waits until acceptors have said what became of it.
+            // The key's holder may be the only one who knows this transaction, so recover its outcome from the
+            // acceptors here. A matching request that starts the recovery is told to retry.
             boolean lost = driver.recover(before.transaction()) != null;
             request.answer()
                     .complete(
@@ -341,7 +354,7 @@ final class Leader {
 
     private void handle(Request.OfTransaction request) {
         if (!request.named().isEmpty()) {
-            // Its answer is given in the loop; who gives up waiting cancels it, and then nothing follows.
+            // The callback runs on the event loop, which completes the response. It is skipped if the caller cancels.
             var unused = request.answer().thenAccept(answer -> {
                 if (answer instanceof LeaderAnswer.Shown shown
                         && shown.transaction().outcome() == Outcome.ABORTED) {
@@ -352,7 +365,7 @@ final class Leader {
         TransactionTable.Entry entry = table.get(request.id());
         OpenTransaction open = entry == null ? state().open(request.id()) : null;
         if (open != null) {
-            // What has ended here is open because of a heuristic outcome only.
+            // A transaction that this leader has finished remains open in the log only for a heuristic outcome.
             TransactionTable.Entry ended = table.recent(request.id());
             entry = ended == null ? driver.takeOver(open) : ended;
         }

@@ -7,7 +7,11 @@ import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.state.LogRecord;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link CommitProtocol} sees of its leader, and has it do. Used by the loop only, but for {@link #execute}. */
+/**
+ * The view of the leader that a {@link CommitProtocol} uses to read its state and trigger actions.
+ *
+ * <p>Confined to the group's event loop, except for {@link #execute}.
+ */
 public final class LeaderAccess {
 
     private final TransactionDriver driver;
@@ -22,28 +26,28 @@ public final class LeaderAccess {
         this.pipeline = pipeline;
     }
 
-    /** Milliseconds since 1970. */
+    /** Returns the current time in epoch milliseconds. */
     public long now() {
         return context.now();
     }
 
-    /** The group's log. */
+    /** Returns the group's replicated log. */
     public Log log() {
         return context.log();
     }
 
-    /** The transactions that it leads, and its term. */
+    /** Returns the leader's transaction table, which also provides its term. */
     public LeaderTable table() {
         return table;
     }
 
-    /** The role of a transaction that it leads, or null. */
+    /** Returns the role of a transaction in the leader's table, or null if it is not there. */
     public @Nullable CoordinatorRole role(TransactionId id) {
         TransactionTable.Entry entry = table.get(id);
         return entry == null ? null : entry.role();
     }
 
-    /** Has a transaction that it leads take a step. */
+    /** Executes a step of a transaction. Does nothing if the transaction is no longer in the leader's table. */
     public void advance(Step step) {
         TransactionTable.Entry entry = table.get(step.next().id());
         if (entry != null) {
@@ -51,17 +55,19 @@ public final class LeaderAccess {
         }
     }
 
-    /** Has it lead a transaction again of which the log knows nothing, if an earlier leader may have left it. */
+    /**
+     * Starts recovering a transaction that is absent from the log, if an earlier leader may have left it unfinished.
+     */
     public void recover(TransactionId id) {
         driver.recover(id);
     }
 
-    /** Hands a record to the log. */
+    /** Queues a record for appending to the log. */
     public void append(LogRecord record) {
         pipeline.add(record);
     }
 
-    /** Lets something follow in the loop, unless the leader has ended by then. Any thread. */
+    /** Runs an action on the event loop, unless this leader has stepped down by then. May be called on any thread. */
     public void execute(Runnable action) {
         context.mailbox().post(new Notification.Then(table, action));
     }

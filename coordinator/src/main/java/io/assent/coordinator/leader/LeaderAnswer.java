@@ -9,44 +9,44 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What a request to a group's leader came to. A refusal is an answer, not an error. */
+/** The response of a group's leader to a request. A rejection is a regular response, not an exception. */
 public sealed interface LeaderAnswer {
 
     /**
-     * The transaction as it stands.
+     * The current view of the transaction.
      *
-     * @param created whether this request began it
+     * @param created whether this request created the transaction or, for an enlistment, the branch
      */
     record Shown(Transaction transaction, boolean created) implements LeaderAnswer {}
 
-    /** The request is refused, and changed nothing. */
+    /** The request was rejected and changed nothing. */
     record Refused(RequestRefusal why, Transaction transaction) implements LeaderAnswer {}
 
-    /** The idempotency key was used before, by a begin with another body. */
+    /** The idempotency key was already used by a begin request with a different body. */
     record KeyTaken(TransactionId by) implements LeaderAnswer {}
 
-    /** A read barrier: everything acknowledged before the request is applied here. */
+    /** A completed read barrier: everything acknowledged before the request has been applied locally. */
     record Barrier(long index, long term) implements LeaderAnswer {}
 
-    /** Answers without a detail. */
+    /** Responses that carry no data. */
     enum Plain implements LeaderAnswer {
-        /** The slot of the idempotency key belongs to another group. */
+        /** The hash slot of the idempotency key belongs to another group. */
         SLOT_ELSEWHERE,
-        /** At or below the horizon, or of another incarnation. */
+        /** The transaction is at or below the retention horizon, or belongs to another incarnation of the group. */
         EXPIRED,
-        /** The living leader of the id's term never issued it. */
+        /** The leader of the id's term is still in office and never issued this id. */
         NEVER_ISSUED,
-        /** This node does not lead the group, or does not any more: ask the cluster again. */
+        /** This node is not, or is no longer, able to respond as the leader. The caller should retry. */
         LEADER_CHANGED,
-        /** The transaction has as many branches as it may have. */
+        /** The transaction already has the maximum number of branches. */
         TOO_MANY_BRANCHES,
-        /** Not every replica of the group was heard of as an acceptor yet. */
+        /** The acceptors of some replicas have not been discovered yet, or this node's own acceptor is unusable. */
         ACCEPTORS_UNKNOWN,
-        /** A bounded queue is full: repeat the same request later. */
+        /** A queue or limit is exhausted. The caller should retry the same request later. */
         OVERLOADED
     }
 
-    /** The answer, or nothing when it does not come in time; the future is cancelled then. */
+    /** Waits for a response. On timeout or interruption, cancels the future and returns an empty result. */
     static Optional<LeaderAnswer> await(CompletableFuture<LeaderAnswer> future, Duration longest) {
         try {
             return Optional.of(future.get(longest.toNanos(), TimeUnit.NANOSECONDS));

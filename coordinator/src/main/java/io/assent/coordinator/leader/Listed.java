@@ -4,15 +4,15 @@ import io.assent.protocol.TransactionId;
 import java.util.function.Supplier;
 
 /**
- * One of many transactions that somebody looks through: what costs nothing to know, and the rest on demand.
+ * A transaction in a listing. Holds the fields that are cheap to filter on and computes the details on demand.
  *
- * @param bornAt when it was begun, or, where that is not known any more, decided: milliseconds since 1970; 0 when
+ * @param bornAt the begin time in epoch milliseconds; the decision time if the begin time is no longer known; 0 if
  *     neither is known
- * @param situation looks at it as it is then
+ * @param situation computes the transaction's status when called
  */
 public record Listed(TransactionId id, long bornAt, Supplier<Situation> situation) {
 
-    /** The one or the other time, as {@code bornAt} has it. */
+    /** Returns {@code createdAt} if it is known, otherwise {@code decidedAt}. */
     public static long bornAt(long createdAt, long decidedAt) {
         return createdAt == 0 ? decidedAt : createdAt;
     }

@@ -2,12 +2,16 @@ package io.assent.coordinator.leader;
 
 import java.util.List;
 
-/** Who hears what happens to transactions as it happens. Called by the loop: returns at once, and never fails. */
+/**
+ * Receives transaction events as they happen, for live streaming.
+ *
+ * <p>Called on the group's event loop. Implementations must not block or throw.
+ */
 public interface LiveEvents {
 
-    /** Whether anybody listens; while nobody does, {@link #add} is not called. */
+    /** Returns whether there are any subscribers. While there are none, {@link #add} is not called. */
     boolean isHeard();
 
-    /** Takes what has just happened to a transaction, at least one thing. */
+    /** Publishes one or more new events of a transaction. */
     void add(Transaction transaction, List<Timeline.Event> events);
 }

@@ -12,80 +12,85 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated log of one group, as the runtime sees it. What becomes of a batch is told to the {@link Listener} as
- * an event; no method waits for the disk or the network.
+ * The replicated log of one group, as used by the leader runtime.
+ *
+ * <p>No method blocks on the disk or the network. The result of an append is reported to the {@link Listener}.
  */
 public interface Log {
 
-    /** What an encoded batch may have in bytes, the header of its entry included. */
+    /** The maximum size of an encoded batch in bytes, including the entry header. */
     int MAX_ENTRY_BYTES = 512 * 1024;
 
-    /** A number of a batch that this process handed to the log, to tell results apart; unique in the process. */
+    /** Correlates a submitted batch with its result. Unique within this process. */
     record BatchId(long number) {}
 
     /**
-     * Hands over one batch, which becomes one entry; exactly one of {@link Listener#applied}, {@link Listener#refused}
-     * and {@link Listener#unknown} follows for it.
+     * Submits a batch to be appended as one entry. Exactly one of {@link Listener#applied}, {@link Listener#refused}
+     * and {@link Listener#unknown} is called for it.
      *
-     * <p>A refusal may be told before this method returns, on the caller's thread.
+     * <p>A rejection may be reported on the caller's thread, before this method returns.
      *
-     * @param term the term of the leader that wrote the records: they change nothing in an entry of another one
-     * @param batch at most 128 records and {@link #MAX_ENTRY_BYTES}; may be empty: an entry without records, as a read barrier
+     * @param term the term of the leader that wrote the records; they have no effect in an entry of another term
+     * @param batch at most 128 records and {@link #MAX_ENTRY_BYTES} bytes; an empty batch serves as a read barrier
      */
     void append(BatchId id, long term, List<LogRecord> batch);
 
     /**
-     * Names the only one who is told, before the first {@link #append}. If this replica leads already, {@link
-     * Listener#gained} is told at once.
+     * Sets the only listener. Must be called before the first {@link #append}. If this replica is already the leader,
+     * {@link Listener#gained} is called immediately.
      */
     void listen(Listener listener);
 
-    /** The state that is applied on this replica. It changes to another object only at a snapshot install. */
+    /** Returns the state applied on this replica. The instance is replaced only when a snapshot is loaded. */
     GroupState state();
 
-    /** The index of the last applied entry. */
+    /** Returns the index of the last applied entry. */
     long appliedIndex();
 
     /**
-     * How long ago this replica received the last entry of the present leader that it has applied, in milliseconds of
-     * its own clock; a large number when there is none.
+     * Returns the milliseconds, by the local clock, since this replica received the last entry that it has applied from
+     * the current leader. Returns a very large value if there is no such entry or its age is unknown.
      */
     long staleMillis();
 
-    /** Who leads, as this replica knows it. */
+    /** Returns the group's leadership as known to this replica. */
     Leadership leadership();
 
-    /** How the group's replication stands, as this replica knows it: for operators, nothing is decided by it. */
+    /** Returns the replication status as known to this replica. No commit decision depends on it. */
     Status status();
 
-    /** The id of this replica among the members of the group; the same as long as its data are. */
+    /**
+     * Returns this replica's member id in the group. The id stays the same for as long as the replica's data exists.
+     */
     String replica();
 
     /**
-     * Asks that another replica leads from now on, if this one does: then there is another term. Nothing happens where
-     * none of those that are asked for answers.
+     * Asks another replica to take over leadership, which starts a new term. Does nothing if this replica is not the
+     * leader or no eligible replica is reachable.
      *
-     * @param to which replicas may, by their id
+     * @param to selects the eligible replicas by id
      */
     void handOver(Predicate<String> to);
 
     /**
-     * At the leader: takes one step towards a group in which a node has this replica and no other one. A replica that was
-     * lost leaves the group when it has been silent for some seconds; one that comes in has to be reachable, and is a
-     * member when it has caught up.
+     * Performs one membership change towards a group in which the given node has exactly the given replica. Effective
+     * only on the leader.
      *
-     * @param node id of the node; the group is placed on it
-     * @param replica what it is to have, or null for none
-     * @return the members then, and what is in the way if they are not yet what was asked for: the same call again goes
-     *     on. Completes within about a second, and never fails
+     * <p>A lost replica is removed only after it has been unreachable for several seconds. A new replica must be
+     * reachable, and becomes a member once it has caught up.
+     *
+     * @param node the id of a node to which the group is assigned
+     * @param replica the replica that the node should have, or null for none
+     * @return the resulting members and, if the target has not been reached, the reason; call again to continue.
+     *     Completes within about a second, and never exceptionally
      */
     CompletionStage<Members> settle(String node, @Nullable String replica);
 
     /**
-     * The members of a group.
+     * The members of a group after a membership request.
      *
-     * @param replicas their ids
-     * @param obstacle why they are not what was asked for, as part of a sentence; null when they are
+     * @param replicas the replica ids
+     * @param obstacle a clause that explains why the members differ from those requested, or null if they do not
      */
     record Members(SortedSet<String> replicas, @Nullable String obstacle) {
         public Members {
@@ -94,52 +99,57 @@ public interface Log {
     }
 
     /**
-     * Waits for nothing: what the runtime is told, on threads of the log, in the order of the log.
+     * Receives append results and leadership changes, on the log's threads and in log order.
      *
-     * <p>Implementations return at once and never throw.
+     * <p>Implementations must not block or throw.
      */
     interface Listener {
-        /** An own batch was applied on this replica; results are in the order of its records. */
+        /** Called when a batch from this process has been applied locally. The results are in record order. */
         void applied(BatchId id, long index, long term, List<ApplyResult> results);
 
-        /** An own batch was surely not appended. */
+        /** Called when a batch from this process was definitely not appended. */
         void refused(BatchId id);
 
-        /** Nobody knows whether an own batch was appended: a later entry, or a change of leader, will tell. */
+        /**
+         * Called when it is unknown whether a batch from this process was appended. A later entry or a change of leader
+         * settles the question.
+         */
         void unknown(BatchId id);
 
-        /** This replica leads: its own first entry of the term, and with it every older one, is applied. */
+        /**
+         * Called when this replica has become leader and applied its first entry of the term, and so all earlier ones.
+         */
         void gained(long term);
 
-        /** This replica does not lead any more, or not yet again. */
+        /** Called when this replica has lost leadership. */
         void lost();
     }
 
     /**
-     * Who leads a group.
+     * The leadership of a group as known to one replica.
      *
-     * @param term the term as far as it is known, 0 before the first
-     * @param leader the node id of its leader, or null while there is none
-     * @param ready whether this node leads and has applied its own first entry of the term
+     * @param term the latest known term, or 0 before the first election
+     * @param leader the node id of the leader, or null if there is none
+     * @param ready whether this node is the leader and has applied its first entry of the term
      */
     record Leadership(long term, @Nullable String leader, boolean ready) {}
 
-    /** What a replica is to its group. */
+    /** The Raft role of a replica. */
     enum Role {
         LEADER,
         FOLLOWER,
         CANDIDATE,
-        /** Not known here, or silent for longer than an election. */
+        /** The role is not known to this node, or the replica has not responded for several seconds. */
         UNKNOWN
     }
 
     /**
-     * How a group's replication stands.
+     * The replication status of a group.
      *
-     * @param caughtUp whether this replica has, at least once since its start, followed a leader and applied all that
-     *     this leader had committed
-     * @param accepting whether this replica takes batches when it leads; not while its disk is nearly full
-     * @param replicas all replicas of the group, this one included
+     * @param caughtUp whether, at least once since startup, this replica has known a leader and applied everything that
+     *     leader had committed
+     * @param accepting whether this replica accepts batches as leader; false while its disk is nearly full
+     * @param replicas all replicas of the group, including this one
      */
     record Status(Leadership leadership, boolean caughtUp, boolean accepting, List<Replica> replicas) {
         public Status {
@@ -148,12 +158,12 @@ public interface Log {
     }
 
     /**
-     * One replica of a group.
+     * The status of one replica.
      *
-     * @param node the id of the node that holds it
-     * @param id its own id among the members of the group, or null while the node has none there
-     * @param lastIndex the index up to which it is known to have the log, or null
-     * @param lag how many entries it is behind the leader, or null when that is not known here
+     * @param node the id of the node that hosts the replica
+     * @param id the replica's member id, or null if the node currently has no member in the group
+     * @param lastIndex the highest log index that the replica is known to have, or null if unknown
+     * @param lag the number of entries by which the replica trails the leader, or null if unknown
      */
     record Replica(
             String node,

@@ -3,13 +3,13 @@ package io.assent.coordinator.leader;
 import java.util.List;
 import java.util.Optional;
 
-/** The replicated logs of this node. */
+/** Provides access to the replicated logs hosted on this node. */
 public interface Logs {
 
-    /** The logs of the groups of which this node holds a replica, by group number; always the same objects. */
+    /** Returns the logs of the hosted groups, ordered by group number. Always returns the same log instances. */
     List<Log> hosted();
 
-    /** The log of this group, or nothing when this node holds no replica of it. */
+    /** Returns the log of a group, or an empty result if this node does not host that group. */
     default Optional<Log> of(int group) {
         return hosted().stream().filter(log -> log.state().group() == group).findFirst();
     }

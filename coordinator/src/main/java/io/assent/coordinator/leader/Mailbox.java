@@ -9,8 +9,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for a group's loop: requests, bounded, and notifications, whose bound is what was sent. Requests that
- * end transactions have places of their own, so that new work cannot crowd out work that holds locks.
+ * Queues the requests and notifications for a group's event loop.
+ *
+ * <p>The request queue is bounded. Requests that finish transactions overflow into a reserved queue, so that new work
+ * cannot crowd out work that holds locks. The notification queue needs no limit, because the batches and messages in
+ * flight bound it.
  */
 final class Mailbox {
 
@@ -27,7 +30,7 @@ final class Mailbox {
         endings = new ArrayBlockingQueue<>(limits.commitRequests());
     }
 
-    /** Takes a request, or answers that there is no room. */
+    /** Queues a request, or completes it with {@code OVERLOADED} if there is no capacity. */
     void offer(Request request) {
         boolean ending = request instanceof Request.OfTransaction && !(request instanceof Request.Enlist);
         if (requests.offer(request) || ending && endings.offer(request)) {
@@ -49,17 +52,17 @@ final class Mailbox {
         }
     }
 
-    /** Wakes the loop so that it sees that it is to end. */
+    /** Wakes the event loop so that it notices the shutdown. */
     void close() {
         LockSupport.unpark(owner);
     }
 
-    /** Waits until something is there, or for this many milliseconds; false when there was no need to. */
+    /** Blocks until an event is queued or the timeout elapses. Returns false if it did not have to block. */
     boolean await(long millis) {
         Thread self = Thread.currentThread();
         owner = self;
         waiting = self;
-        // Looked at after `waiting` is set: who posts later sees it and wakes us.
+        // Check only after setting `waiting`: a producer that posts later sees the field and unparks this thread.
         boolean idle = isEmpty() && millis > 0;
         if (idle) {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(millis));
@@ -72,7 +75,7 @@ final class Mailbox {
         return requests.isEmpty() && endings.isEmpty() && notifications.isEmpty();
     }
 
-    /** Hands over all notifications, then some requests. */
+    /** Passes all queued notifications, and then a limited number of requests, to the consumers. */
     void drain(Consumer<Notification> toNotifications, Consumer<Request> toRequests) {
         Notification notification = notifications.poll();
         while (notification != null) {

@@ -5,10 +5,13 @@ import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
 import java.util.List;
 
-/** What log and delivery tell the loop. Never refused: each batch and each message in flight posts a bounded number. */
+/**
+ * An event posted to a group's event loop by the log, by delivery or by a commit protocol. Notifications are never
+ * rejected, because each batch and each message in flight produces a bounded number of them.
+ */
 sealed interface Notification {
 
-    /** The result of a batch. */
+    /** The result of appending a batch. */
     sealed interface OfBatch extends Notification {
         Log.BatchId batch();
     }
@@ -23,7 +26,7 @@ sealed interface Notification {
 
     record Lost() implements Notification {}
 
-    /** Something about the messages of one table; of no interest when that table was replaced. */
+    /** A notification for the leader that owns the given table. It is discarded if that leader has stepped down. */
     sealed interface OfTable extends Notification {
         TransactionTable table();
     }
@@ -32,7 +35,7 @@ sealed interface Notification {
 
     record Failed(TransactionTable table, Message message, String error) implements OfTable {}
 
-    /** What is to follow in the loop when an answer came. */
+    /** An action to run on the event loop, typically the callback of an asynchronous response. */
     record Then(TransactionTable table, Runnable action) implements OfTable {}
 
     record LaneFree(TransactionTable table, String endpoint) implements OfTable {}

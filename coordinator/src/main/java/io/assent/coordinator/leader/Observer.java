@@ -2,15 +2,15 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.coordinator.Phase;
 
-/** Who counts what happens, for metrics; called by the loop, must return at once. */
+/** Receives transaction lifecycle events for metrics. Called on the group's event loop, so it must not block. */
 public interface Observer {
 
-    /** A transaction left the leader's table with this outcome. */
+    /** Called when a transaction leaves the leader's table with an outcome. */
     void ended(Transaction transaction);
 
-    /** A transaction was in this phase for so long. */
+    /** Called when a transaction leaves a phase, with the time that it spent there. */
     void left(Phase phase, long nanos);
 
-    /** This leader took over a transaction that another one began. */
+    /** Called when this leader adopts a transaction that an earlier leader began. */
     void adopted(Transaction transaction);
 }

@@ -14,12 +14,17 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * The messages of a turn, by endpoint, on their way to the lanes. What a lane has no room for is not kept: it is owed
- * by the transaction's state, and offered again when the lane has room. Used by the loop; told by the delivery.
+ * Collects the outgoing messages of one event loop iteration by endpoint and passes them to {@link Delivery}.
+ *
+ * <p>A message that does not fit into its lane is not buffered. It is derived again from the transaction's state when
+ * the lane has capacity.
+ *
+ * <p>Confined to the group's event loop, except for the listener callbacks, which run on delivery threads and only post
+ * to the mailbox.
  */
 final class Outbox implements Delivery.Listener {
 
-    // One more than a lane holds: while some are left behind, the lane refuses one, and tells again.
+    // One more than a lane holds: if a backlog remains, the lane rejects a message and calls laneFree again later.
     private static final int OFFER_AGAIN = Delivery.LANE_CAPACITY + 1;
 
     private final Delivery delivery;
@@ -33,7 +38,7 @@ final class Outbox implements Delivery.Listener {
         this.table = table;
     }
 
-    /** Adds a message that the transaction owes to one of its members. */
+    /** Queues a message from a transaction to one of its members. */
     void add(CoordinatorRole role, Message message) {
         role.member(message.branch()).filter(m -> !m.endpoint().isEmpty()).ifPresent(m -> add(m, message));
     }
@@ -46,11 +51,11 @@ final class Outbox implements Delivery.Listener {
     }
 
     /**
-     * Tells of an abort to those that are named and not among the members whom the transaction itself tells: they hold
-     * locks for work that nobody will commit. Nothing is owed to them, so what finds no room is dropped; they ask when
-     * their time is up.
+     * Sends ABORT to branches that the initiator named but that the transaction does not notify itself, because they
+     * hold locks for work that will never commit. Delivery is best effort: a branch that misses the message finds out
+     * when its own timeout expires.
      *
-     * @param aborted as it was shown to who named them
+     * @param aborted the view of the transaction that was returned to the initiator
      */
     void tellAlso(List<CommitMember> named, Transaction aborted) {
         TransactionTable.Entry entry = table.get(aborted.id());
@@ -75,8 +80,8 @@ final class Outbox implements Delivery.Listener {
     }
 
     /**
-     * What keeps members from voting, by participant. What is wrong with an endpoint now counts more than what went wrong
-     * with a message earlier.
+     * Returns the known reasons why members have not voted, by participant, and records each as the branch's last
+     * error. A current endpoint problem takes precedence over an earlier message failure.
      */
     Map<String, String> obstacles(TransactionTable.Entry entry) {
         Map<String, String> obstacles = new HashMap<>();
@@ -94,12 +99,12 @@ final class Outbox implements Delivery.Listener {
         return obstacles;
     }
 
-    /** Takes back all that a transaction owed: it has ended without an answer to it. */
+    /** Withdraws all outstanding messages of a transaction that has finished without replies to them. */
     void withdraw(CoordinatorRole role) {
         withdraw(role, any -> true);
     }
 
-    /** Takes back what a transaction owed to these of its members. */
+    /** Withdraws a transaction's outstanding messages to the selected participants. */
     void withdraw(CoordinatorRole role, Predicate<String> participants) {
         for (Message message : role.owed()) {
             role.member(message.branch())
@@ -126,7 +131,7 @@ final class Outbox implements Delivery.Listener {
         waiting.clear();
     }
 
-    /** Offers what transactions owe to an endpoint whose lane was full. */
+    /** Queues the outstanding messages of the transactions that found this endpoint's lane full. */
     void offerAgain(String endpoint) {
         for (TransactionTable.Entry entry : table.takeBehind(endpoint, OFFER_AGAIN)) {
             CoordinatorRole role = entry.role();

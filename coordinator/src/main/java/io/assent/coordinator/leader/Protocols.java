@@ -13,13 +13,13 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The protocols that a leader drives. */
+/** Holds a leader's {@link CommitProtocol} for each protocol and forwards lifecycle calls to all of them. */
 final class Protocols {
 
     private final Map<Protocol, CommitProtocol> all = new EnumMap<>(Protocol.class);
     private long nextWork;
 
-    /** One in which the log decides. */
+    /** A protocol whose decision is a log record, and which therefore needs only its two role factories. */
     private record OfLog(Function<Origin, Step> birth, BiFunction<OpenTransaction, Origin, Step> nextTerm)
             implements CommitProtocol {
         @Override
@@ -57,7 +57,7 @@ final class Protocols {
         return nextWork;
     }
 
-    /** How far all of them let the horizon move. */
+    /** Returns the furthest retention horizon that all protocols allow. */
     Horizon forget(Horizon wanted, long now) {
         Horizon allowed = wanted;
         for (CommitProtocol protocol : all.values()) {

@@ -9,8 +9,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last transactions that left a leader's table, up to a number. The loop adds, any thread reads, and neither waits
- * for the other: somebody who looks through all of them must not hold up what is at work.
+ * A bounded cache of the transactions that most recently left a leader's table.
+ *
+ * <p>The event loop writes and any thread may read, without locking, so that a full scan never delays active
+ * transactions.
  */
 final class RecentlyEnded {
 
@@ -23,7 +25,7 @@ final class RecentlyEnded {
         this.limit = limit;
     }
 
-    /** Adds one, and drops the oldest when there is one too many. */
+    /** Adds a transaction, evicting the oldest if the limit is exceeded. */
     void add(TransactionTable.Entry entry) {
         byId.put(entry.role().id(), entry);
         newestFirst.addFirst(entry);
@@ -39,7 +41,7 @@ final class RecentlyEnded {
         return byId.get(id);
     }
 
-    /** Those that are there now, the last one first; who ends meanwhile may be missing. */
+    /** Streams the cached transactions, newest first. Transactions added concurrently may be missing. */
     Stream<TransactionTable.Entry> newestFirst() {
         return newestFirst.stream();
     }

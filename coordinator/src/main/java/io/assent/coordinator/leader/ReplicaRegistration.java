@@ -7,14 +7,16 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * When a leader has the log say which replicas have had data: as soon as it hears of them. A node that comes back without
- * data is told by that from one that starts for the first time, whoever leads by then. Used by the loop only.
+ * Records in the log which replicas have held data, as soon as the leader learns of them. Any later leader can then
+ * distinguish a node that has lost its data from one that is starting for the first time.
+ *
+ * <p>Confined to the group's event loop.
  */
 final class ReplicaRegistration {
 
     private static final long LOOK_MILLIS = 1_000;
 
-    /** While all are known; members change now and then. */
+    /** The check interval once all replicas are known. Checks continue because membership can change. */
     private static final long IDLE_MILLIS = 5_000;
 
     private long next;
@@ -27,7 +29,10 @@ final class ReplicaRegistration {
         return next;
     }
 
-    /** The record that is due now, or nothing. A replica without others has nobody who could tell it. */
+    /**
+     * Returns a record for newly seen replicas, if a check is due and finds any. A single-replica group never needs
+     * one, because no other replica could report the loss of its data.
+     */
     Optional<LogRecord> due(long now, GroupState state, Log log) {
         if (now < next) {
             return Optional.empty();

@@ -9,25 +9,28 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A request that waits for the loop, and the future of who waits for its answer. */
+/** A request queued for a group's event loop, together with the future for its response. */
 sealed interface Request {
 
-    /** Completed by the loop only. */
+    /** Returns the future for the response. The event loop completes it, unless the request cannot be queued. */
     CompletableFuture<LeaderAnswer> answer();
 
-    /** A request about one transaction. */
+    /** A request that concerns one existing transaction. */
     sealed interface OfTransaction extends Request {
         TransactionId id();
 
-        /** The branches that the initiator saw: if the outcome is abort, each of them has to hear of it. */
+        /** Returns the branches that the initiator saw. Each must be notified if the transaction aborts. */
         default List<CommitMember> named() {
             return List.of();
         }
 
-        /** What it is to the role. */
+        /** Returns the event that represents this request to the transaction's role. */
         CoordinatorEvent event();
 
-        /** Until when its answer waits once the role accepted it; null: it is answered at once. */
+        /**
+         * Returns the point that the response waits for once the role has accepted the request, or null if it waits
+         * only for the request's own log record, if any.
+         */
         default Group.@Nullable Await await() {
             return null;
         }
@@ -35,7 +38,7 @@ sealed interface Request {
 
     record Begin(Group.Begin begin, CompletableFuture<LeaderAnswer> answer) implements Request {}
 
-    /** Somebody asks for the outcome of a transaction that this node cannot tell: it is to be found out. */
+    /** A request to recover the outcome of a transaction that this node cannot determine from its own state. */
     record Settle(TransactionId id, CompletableFuture<LeaderAnswer> answer) implements Request {}
 
     record Barrier(CompletableFuture<LeaderAnswer> answer) implements Request {}

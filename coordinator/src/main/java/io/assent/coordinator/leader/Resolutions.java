@@ -8,12 +8,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators have told of branches, until the log has it. Used by the loop only; there are no more than records
- * under way.
+ * Tracks operators' branch resolutions until their log records are applied, and writes them to the audit log.
+ *
+ * <p>Confined to the group's event loop. Its size is bounded by the number of records in flight.
  */
 final class Resolutions {
 
-    /** A name of its own, so that it can be kept in a place of its own. */
+    /** A dedicated logger, so that audit entries can be routed to a separate destination. */
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     private final IdentityHashMap<LogRecord, Request.Resolve> waiting = new IdentityHashMap<>();
@@ -25,7 +26,7 @@ final class Resolutions {
 
     void await(LogRecord record, Request.Resolve request) {
         waiting.put(record, request);
-        if (!(record instanceof LogRecord.HeuristicReported)) { // That one is settled in a second step.
+        if (!(record instanceof LogRecord.HeuristicReported)) { // A heuristic report is audited in its second step.
             AUDIT.info(
                     "An operator resolves a branch: transaction={} branch={} outcome={} by=\"{}\" reason=\"{}\""
                             + " caller=\"{}\"",
@@ -38,12 +39,12 @@ final class Resolutions {
         }
     }
 
-    /** A text of a user, which must not look like another line, or like another field of this one. */
+    /** Sanitizes user input so that it cannot forge another log line or another field of this one. */
     private static String inOneLine(String text) {
         return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+", " ").replace('"', '\'');
     }
 
-    /** Notes what an operator has told, when the log has it and nothing is left to be written. */
+    /** Adds a resolution to the timeline once its final record has been applied. */
     void note(LogRecord record, ApplyResult result, CompactTimeline timeline, long now) {
         Request.Resolve request = waiting.get(record);
         if (request != null
@@ -58,7 +59,11 @@ final class Resolutions {
         }
     }
 
-    /** Answers who waits for this record; returns a request that has a second step, to be handled again. */
+    /**
+     * Completes the request that is waiting for this record, if any.
+     *
+     * @return the request if it needs a second step and must be handled again, otherwise null
+     */
     Request.@Nullable Resolve applied(LogRecord record, ApplyResult result) {
         Request.Resolve request = waiting.remove(record);
         if (request == null) {

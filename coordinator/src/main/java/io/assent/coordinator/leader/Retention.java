@@ -6,7 +6,7 @@ import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import java.util.Optional;
 
-/** Decides when a leader looks whether its group's horizon may move. */
+/** Periodically checks whether a group's retention horizon can advance, and creates the record that advances it. */
 final class Retention {
 
     private static final long MARKS_IN_A_RETENTION = 1_440;
@@ -26,7 +26,7 @@ final class Retention {
         return next;
     }
 
-    /** The record that is due now, or nothing; an idle group gets none. */
+    /** Returns the FORGET record if a check is due and there is something new to record. An idle group needs none. */
     Optional<LogRecord> due(long now, GroupState state, TransactionTable table, Protocols protocols) {
         if (now < next) {
             return Optional.empty();

@@ -3,16 +3,16 @@ package io.assent.coordinator.leader;
 import java.time.Duration;
 
 /**
- * The bounds of one group's runtime; each refuses with {@link LeaderAnswer.Plain#OVERLOADED} where it is reached, and none
- * ever stops a decided transaction.
+ * The capacity limits and retention of one group's runtime. A request that exceeds a limit on transactions, records or
+ * requests is rejected with {@link LeaderAnswer.Plain#OVERLOADED}. No limit stops a decided transaction.
  *
- * @param openTransactions how many transactions may be open before begin is refused
- * @param pendingRecords how many records may wait for the log before begin and enlist are refused
- * @param requests how many requests may wait for the loop
- * @param commitRequests how many more places requests have that end transactions, as commit and abort do
- * @param recentAborted of how many aborted transactions reason and branches are kept in memory
- * @param recentCommitted of how many committed transactions the details are kept in memory
- * @param retention how long outcomes are kept; transactions older than this, and finished, are forgotten
+ * @param openTransactions the number of open transactions at which begin is rejected
+ * @param pendingRecords the number of records waiting for the log at which begin and enlist are rejected
+ * @param requests the capacity of the event loop's request queue
+ * @param commitRequests the additional capacity for requests that finish transactions, such as commit and abort
+ * @param recentAborted the number of aborted transactions whose reason and branches are kept in memory
+ * @param recentCommitted the number of committed transactions whose details are kept in memory
+ * @param retention how long outcomes are kept; finished transactions older than this are forgotten
  */
 public record RuntimeLimits(
         int openTransactions,

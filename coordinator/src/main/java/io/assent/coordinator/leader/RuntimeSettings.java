@@ -6,16 +6,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How the leader of a group works.
+ * The configuration and callbacks of a group's leader.
  *
- * @param limits the bounds of what it holds
- * @param intent from when on the log knows a transaction
- * @param slots the hash slots of keys that a newly founded group owns
- * @param heartbeat how often an idle leader writes an empty entry, zero for never
- * @param clock time for deadlines and for what is noted in records
- * @param observer who counts what happens
- * @param archive who keeps what has ended
- * @param live who hears what happens as it happens
+ * @param limits the capacity limits and retention
+ * @param intent the point at which a transaction is first written to the log
+ * @param slots the idempotency key hash slots that a newly initialized group owns
+ * @param heartbeat the interval at which an idle leader appends an empty entry; zero disables it
+ * @param clock the clock for deadlines and for timestamps in records
+ * @param observer receives events for metrics
+ * @param archive stores finished transactions
+ * @param live receives events for live streaming
  */
 public record RuntimeSettings(
         RuntimeLimits limits,

@@ -6,35 +6,35 @@ import io.assent.protocol.state.OpenTransaction;
 import java.util.List;
 
 /**
- * A transaction, and what keeps it from going on, for somebody who looks for what is stuck.
+ * Describes a transaction and what it is waiting for, so that stuck transactions can be diagnosed.
  *
- * @param transaction as everybody is shown it
- * @param waitsFor what has to come next
- * @param since since when it waits for that, milliseconds since 1970; 0 when it is not known
- * @param silent the replicas whose acceptors are asked and have not answered yet, by their id; as a rule none
- * @param heuristics what participants did of their own and nobody has resolved
+ * @param transaction the regular view of the transaction
+ * @param waitsFor what must happen next
+ * @param since when the wait began, in epoch milliseconds, or 0 if unknown
+ * @param silent the ids of the replicas whose acceptors have not responded to a request yet; usually empty
+ * @param heuristics the unresolved heuristic outcomes
  */
 public record Situation(
         Transaction transaction, Waits waitsFor, long since, List<String> silent, List<HeuristicOutcome> heuristics) {
 
-    /** How long an answer may be missing while nothing is known to be wrong. */
+    /** How long a response may be outstanding, with no known cause, before the transaction counts as slow. */
     public static final long SLOW_MILLIS = 30_000;
 
-    /** What a transaction can wait for. */
+    /** What a transaction is waiting for. */
     public enum Waits {
-        /** Its initiator, or nothing any more. */
+        /** The transaction is waiting only for its initiator, or has finished. */
         NOBODY,
-        /** Votes of branches. */
+        /** Branches have yet to vote. */
         VOTES,
-        /** What the only branch did, which was left to decide. */
+        /** The only branch has yet to report the outcome of its one-phase commit. */
         OUTCOME,
-        /** Branches that have to confirm the commit. */
+        /** Branches have yet to acknowledge the commit. */
         ACKNOWLEDGEMENTS,
-        /** An entry of the log. */
+        /** A log record has yet to be applied. */
         LOG,
-        /** A majority of acceptors. */
+        /** A majority of acceptors has yet to respond. */
         ACCEPTORS,
-        /** That its group has a leader. */
+        /** The group has no leader. */
         LEADER
     }
 
@@ -43,7 +43,7 @@ public record Situation(
         heuristics = List.copyOf(heuristics);
     }
 
-    /** As its leader sees it. */
+    /** Describes a transaction in the leader's table. */
     static Situation of(TransactionTable.Entry entry, long phaseSince) {
         CoordinatorRole role = entry.role();
         Waits waits = waits(role);
@@ -75,15 +75,15 @@ public record Situation(
         };
     }
 
-    /** One that has left the leader's table; what the log still has of it are heuristic outcomes. */
+    /** Describes a transaction that has left the leader's table. Only heuristic outcomes can still be open. */
     public static Situation ended(Transaction shown, List<HeuristicOutcome> heuristics) {
         return new Situation(shown, Waits.NOBODY, shown.decidedAt(), List.of(), unresolved(heuristics));
     }
 
     /**
-     * As the log knows it.
+     * Describes a transaction from its replicated state.
      *
-     * @param led whether the group has a leader, which will take it over in a moment
+     * @param led whether the group has a leader, which will adopt the transaction shortly
      */
     public static Situation of(OpenTransaction open, boolean led) {
         Transaction shown = Transaction.of(open);

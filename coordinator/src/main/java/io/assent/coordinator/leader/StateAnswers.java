@@ -9,7 +9,7 @@ import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.TransactionStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Answers that a leader takes from the applied state and from what it remembers. */
+/** Builds a leader's responses from the applied state and from the transactions that it holds in memory. */
 final class StateAnswers {
 
     private final GroupReader reader;
@@ -18,7 +18,7 @@ final class StateAnswers {
         this.reader = reader;
     }
 
-    /** What a keyed begin came to when its record was applied. */
+    /** Returns the response to a begin request with an idempotency key, given the result of applying its record. */
     LeaderAnswer keyedBegin(TransactionTable.Entry entry, ApplyResult result) {
         return switch (result) {
             case ApplyResult.KeyOf other -> begunBefore(other.transaction(), other.sameDigest());
@@ -32,24 +32,28 @@ final class StateAnswers {
         };
     }
 
-    /** The transaction that was begun under the same key. */
+    /** Returns the response to a begin request whose idempotency key already identifies a transaction. */
     LeaderAnswer begunBefore(TransactionId id, boolean sameDigest) {
         return sameDigest ? shown(id) : new LeaderAnswer.KeyTaken(id);
     }
 
-    /** The transaction as it stands; where it cannot be shown, another leader must be asked, unless nobody knows it. */
+    /**
+     * Returns the current view of a transaction. If there is none, tells the caller to retry, unless the transaction
+     * was lost in a restore.
+     */
     LeaderAnswer shown(TransactionId id) {
         Transaction transaction = reader.show(id);
         if (transaction != null) {
             return new LeaderAnswer.Shown(transaction, false);
         }
-        // A key of a backup whose transaction was undecided then: begun again, it could have its effect twice (D4).
+        // The key may come from a backup in which its transaction was undecided. Beginning that transaction again could
+        // apply its effects twice (D4).
         return !reader.state().isOfThisIncarnation(id) && reader.state().read(id) instanceof TransactionStatus.Expired
                 ? LeaderAnswer.Plain.EXPIRED
                 : LeaderAnswer.Plain.LEADER_CHANGED;
     }
 
-    /** Answers a request about a transaction that is neither in the table nor open in the log. */
+    /** Returns the response to a request for a transaction that is neither in the table nor open in the log. */
     LeaderAnswer to(Request.OfTransaction request) {
         OutcomeReader.Answer outcome = reader.outcome(request.id());
         return switch (outcome.status()) {
@@ -80,12 +84,12 @@ final class StateAnswers {
         };
     }
 
-    /** Whoever repeats what an operator has told gets the same answer, as long as anything shows that it was told. */
+    /** Returns whether a resolution is consistent with the retained state, so that a retry gets the same response. */
     private static boolean isResolved(
             CoordinatorEvent.Resolved told, OutcomeReader.Answer known, Transaction transaction) {
         boolean settled = transaction.heuristics().stream()
                 .anyMatch(h -> h.resolved() && h.participant().equals(told.participant()));
-        boolean isMember = transaction.outcome() == Outcome.ABORTED // Of those only the outcome is kept.
+        boolean isMember = transaction.outcome() == Outcome.ABORTED // An abort retains no member list.
                 || known.members().stream().anyMatch(m -> m.participant().equals(told.participant()));
         return settled || isMember && told.outcome() == transaction.outcome();
     }

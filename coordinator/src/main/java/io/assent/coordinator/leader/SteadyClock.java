@@ -4,8 +4,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Milliseconds since 1970 that never go back and never jump: the wall clock read once, then the monotonic clock. Time
- * is used for liveness only, so a drift against the wall clock harms nothing.
+ * A clock in epoch milliseconds that never jumps or runs backwards. It reads the wall clock once and then advances with
+ * the monotonic clock.
+ *
+ * <p>Time affects only liveness, so drift from the wall clock is harmless.
  */
 public final class SteadyClock {
 
@@ -13,16 +15,16 @@ public final class SteadyClock {
     private final long startMillis;
     private final long startNanos;
 
-    /** A clock that starts at the wall clock's time. */
+    /** Creates a clock that starts at the current wall-clock time. */
     public SteadyClock() {
         this(System.currentTimeMillis(), System::nanoTime);
     }
 
     /**
-     * A clock.
+     * Creates a clock with an explicit start time and time source.
      *
-     * @param startMillis what it shows now, milliseconds since 1970
-     * @param nanos what moves it
+     * @param startMillis the initial time in epoch milliseconds
+     * @param nanos the monotonic time source
      */
     SteadyClock(long startMillis, LongSupplier nanos) {
         this.nanos = nanos;
@@ -30,12 +32,12 @@ public final class SteadyClock {
         startNanos = nanos.getAsLong();
     }
 
-    /** Nanoseconds since an arbitrary instant, to measure how long something takes. */
+    /** Returns nanoseconds since an arbitrary origin, for measuring durations. */
     long nanos() {
         return nanos.getAsLong();
     }
 
-    /** Milliseconds since 1970. */
+    /** Returns the current time in epoch milliseconds. */
     public long millis() {
         return startMillis + TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - startNanos);
     }

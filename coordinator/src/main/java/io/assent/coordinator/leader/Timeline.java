@@ -4,55 +4,55 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened to a transaction, in the order in which its leader noticed it.
+ * The events of a transaction, in the order in which its leader observed them.
  *
- * @param complete whether nothing is missing: one leader has had it from its begin, and has noted everything
+ * @param complete whether a single leader has handled the transaction since it began and recorded every event
  */
 public record Timeline(List<Event> events, boolean complete) {
 
-    /** Nothing is known. */
+    /** The empty, incomplete timeline, used when no events are known. */
     public static final Timeline NONE = new Timeline(List.of(), false);
 
     public Timeline {
         events = List.copyOf(events);
     }
 
-    /** What can happen; the names are on the wire. */
+    /** The type of an event. The constant names are part of the API. */
     public enum Type {
-        /** It was begun. */
+        /** The transaction began. */
         BEGUN,
-        /** A branch takes part from now on. */
+        /** A branch joined the transaction. */
         ENLISTED,
-        /** The initiator asked for commit. */
+        /** The initiator requested a commit. */
         COMMIT_ASKED,
-        /** A branch is asked for its vote, or, as the only one, to commit by itself. */
+        /** A branch was asked to vote or, as the only branch, to commit in one phase. */
         PREPARE_SENT,
-        /** A branch has voted. */
+        /** A branch voted. */
         VOTED,
-        /** The commit stands. */
+        /** The decision to commit became final. */
         DECIDED,
-        /** A branch has written down that the decision is commit (THREE_PHASE). */
+        /** A branch persisted the decision to commit (THREE_PHASE). */
         PRE_COMMITTED,
-        /** A branch has obeyed the outcome. */
+        /** A branch acknowledged the outcome. */
         ACKNOWLEDGED,
-        /** The abort stands. */
+        /** The decision to abort became final. */
         ABORTED,
-        /** Another leader has taken it over. */
+        /** A new leader adopted the transaction. */
         ADOPTED,
-        /** A message to a branch was tried in vain, once or several times in a row. */
+        /** One or more consecutive attempts to deliver a message to a branch failed. */
         RETRIED,
-        /** A branch was ended by its participant alone. */
+        /** A participant reported a heuristic outcome for its branch. */
         HEURISTIC,
-        /** An operator has told what became of a branch. */
+        /** An operator resolved a branch. */
         RESOLVED
     }
 
     /**
-     * Something that happened.
+     * One event in a timeline.
      *
-     * @param at milliseconds since 1970
+     * @param at the time in epoch milliseconds
      * @param branch the participant concerned, or null
-     * @param detail more about it, in words of the protocol or of people, or null
+     * @param detail a protocol value or free text with further information, or null
      */
     public record Event(
             long at,

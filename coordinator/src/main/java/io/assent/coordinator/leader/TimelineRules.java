@@ -13,14 +13,14 @@ import io.assent.protocol.state.HeuristicOutcome;
 import java.util.List;
 
 /**
- * What a step of a role adds to the timeline: whatever its next state knows and the one before did not. So it is the
- * same for all protocols, and none of them has to tell.
+ * Derives timeline events by comparing a role's state before and after a step. The same rules serve all protocols, so
+ * no protocol has to report events itself.
  */
 record TimelineRules(CompactTimeline timeline, CoordinatorRole before, CoordinatorRole next, long now) {
 
     private static final String ONE_PHASE = "ONE_PHASE";
 
-    /** Notes a step from this state. */
+    /** Adds the events of a step to the timeline. */
     static void note(CompactTimeline timeline, CoordinatorRole before, Step step, long now) {
         TimelineRules rules = new TimelineRules(timeline, before, step.next(), now);
         rules.noteMembers();
@@ -45,7 +45,10 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         }
     }
 
-    /** An active transaction goes on when commit is asked for; and it may abort because of what that request says. */
+    /**
+     * Returns whether a commit request caused this step of an active transaction. Such a request either advances the
+     * transaction or aborts it because of the votes or branches that it carries.
+     */
     private boolean isAskedToCommit() {
         AbortReason reason = next.reason();
         return switch (next.phase()) {
@@ -110,7 +113,10 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         }
     }
 
-    /** What the only branch answers in a one-phase commit is its vote, and the outcome with it. */
+    /**
+     * Records new heuristic outcomes and acknowledgements. The reply in a one-phase commit is skipped, because it is
+     * already recorded as the vote and the outcome.
+     */
     private void noteAnswers() {
         Acknowledgements known = before.progress();
         Acknowledgements progress = next.progress();

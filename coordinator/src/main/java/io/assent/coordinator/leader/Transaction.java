@@ -16,12 +16,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction as it can be shown to somebody. Times are milliseconds since 1970, 0 where they are not known.
+ * An immutable view of a transaction, used for responses, searches and the history. Times are in epoch milliseconds, or
+ * 0 if unknown.
  *
- * @param outcome null while it is not known
- * @param reason why it aborted, or null
- * @param description what only the leader that began it knows; {@link Description#NONE} elsewhere
- * @param term the term that owns it
+ * @param outcome the outcome, or null if it is not known yet
+ * @param reason the abort reason, or null
+ * @param description known only to the leader that began the transaction; {@link Description#NONE} elsewhere
+ * @param term the term that owns the transaction
  */
 public record Transaction(
         TransactionId id,
@@ -39,7 +40,7 @@ public record Transaction(
 
     static final String FORGOTTEN = "It answered EXPIRED: it has forgotten a transaction that is not finished.";
 
-    /** The states of a transaction; their names are on the wire. */
+    /** The state of a transaction. The constant names are part of the API. */
     public enum State {
         ACTIVE,
         PREPARING,
@@ -50,7 +51,7 @@ public record Transaction(
         ABORTED
     }
 
-    /** The states of a branch as the coordinator sees it; their names are on the wire. */
+    /** The state of a branch as seen by the coordinator. The constant names are part of the API. */
     public enum BranchState {
         WORKING,
         PREPARED,
@@ -60,26 +61,26 @@ public record Transaction(
     }
 
     /**
-     * What the initiator told about a transaction at begin; it is not in the log.
+     * The metadata that the initiator supplied at begin. It is not replicated.
      *
-     * @param labels null where they are not known
+     * @param labels the labels, or null if unknown
      */
     public record Description(
             @Nullable String name,
             @Nullable String initiator,
             @Nullable Map<String, String> labels) {
 
-        /** Nothing is known. */
+        /** The description used when no metadata is known. */
         public static final Description NONE = new Description(null, null, null);
     }
 
     /**
-     * A branch.
+     * A view of one branch.
      *
-     * @param endpoint null where it is not known any more
-     * @param vote null while there is none
-     * @param attempts how many times it was sent something, 0 where that is not known
-     * @param lastError what went wrong last, in words for an operator, or null
+     * @param endpoint the participant's URL, or null if it is no longer known
+     * @param vote the vote, or null if there is none yet
+     * @param attempts the number of delivery attempts, or 0 if unknown
+     * @param lastError a description of the last failure for operators, or null
      */
     public record Branch(
             String participant,
@@ -90,23 +91,23 @@ public record Transaction(
             int attempts,
             @Nullable String lastError) {
 
-        /** Whether its participant has answered that it does not know the transaction any more. */
+        /** Returns whether the participant has replied that it no longer knows the transaction. */
         public boolean isForgotten() {
             return FORGOTTEN.equals(lastError);
         }
 
-        /** Whether it has promised to commit, and not confirmed the outcome. */
+        /** Returns whether the branch has voted to commit and not yet acknowledged the outcome. */
         public boolean isInDoubt() {
             return state == BranchState.PREPARED || state == BranchState.PRE_COMMITTED;
         }
     }
 
-    /** What became of the messages to one branch. */
+    /** The number of delivery attempts and the last error for one branch. */
     record Contact(int attempts, @Nullable String lastError) {
         static final Contact NONE = new Contact(0, null);
     }
 
-    /** As its leader sees it. */
+    /** Creates a view from the leader's in-memory state. */
     static Transaction of(
             CoordinatorRole role, Description description, Map<String, Contact> contacts, long completedAt) {
         State state = stateOf(role.phase(), role.outcome());
@@ -173,7 +174,7 @@ public record Transaction(
         return vote == Vote.YES ? BranchState.PREPARED : BranchState.WORKING;
     }
 
-    /** As the log knows it. */
+    /** Creates a view from the replicated state. */
     public static Transaction of(OpenTransaction open) {
         Outcome outcome = switch (open.phase()) {
             case COMMITTED -> Outcome.COMMITTED;
@@ -208,7 +209,7 @@ public record Transaction(
                 0);
     }
 
-    /** A finished one, of which only the outcome is known. */
+    /** Creates a view of a finished transaction from its retained outcome alone. */
     public static Transaction finished(TransactionId id, OutcomeReader.Answer answer) {
         boolean committed = answer.status() == OutcomeReader.Status.COMMITTED;
         return new Transaction(

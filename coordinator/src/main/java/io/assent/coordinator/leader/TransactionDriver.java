@@ -14,10 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
-/** Takes the transactions of one leader from state to state, and does what each step asks for. Used by the loop only. */
+/**
+ * Executes the steps of a leader's transactions: updates their state, queues the resulting records and messages, sets
+ * timers and completes waiting requests.
+ *
+ * <p>Confined to the group's event loop.
+ */
 final class TransactionDriver {
 
-    /** Operators know these lines under the leader's name. */
+    /** Logs under the name of {@link Leader}, which is where operators expect these lines. */
     private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
 
     private final Leader.Context context;
@@ -49,18 +54,18 @@ final class TransactionDriver {
         return protocols;
     }
 
-    /** Whether a step has found that another leader owns it all. */
+    /** Returns whether a step has revealed that this leader has been deposed. */
     boolean isDeposed() {
         return deposed;
     }
 
-    /** Tells who waits for a step that this node leads no more. */
+    /** Completes all waiting requests with {@code LEADER_CHANGED}. */
     void abandon() {
         answers.abandon();
         resolutions.abandon();
     }
 
-    /** Lets a request take its step, and has it answered now or when that has had its effect. */
+    /** Applies a request to its transaction, and responds either immediately or once the request has taken effect. */
     void accept(TransactionTable.Entry entry, Request.OfTransaction request) {
         Step step = entry.role().on(request.event(), context.now());
         boolean isNew = request instanceof Request.Enlist
@@ -77,7 +82,7 @@ final class TransactionDriver {
         } else if (request instanceof Request.Resolve resolve && !step.append().isEmpty()) {
             outbox.withdraw(entry.role(), resolve.event().participant()::equals);
             resolutions.await(step.append().getFirst(), resolve);
-            follow(entry, step); // What the operator tells is noted as his word, once the log has it.
+            follow(entry, step); // No timeline events yet: the resolution is recorded once it is applied.
             pipeline.hurry();
         } else {
             advance(entry, step);
@@ -94,7 +99,7 @@ final class TransactionDriver {
         }
     }
 
-    /** Leads what an earlier leader has left in the log. */
+    /** Adopts a transaction that an earlier leader left open in the log. */
     TransactionTable.Entry takeOver(OpenTransaction open) {
         Origin origin = origin(open.id(), open.createdAt(), open.deadlineAt(context.now()));
         return adopt(
@@ -102,7 +107,10 @@ final class TransactionDriver {
                 open.phase().name());
     }
 
-    /** Leads what an earlier leader may have left unknown to the log; null when there is nothing to find out. */
+    /**
+     * Starts recovering a transaction that an earlier leader may have left without a log record. Returns null if there
+     * is nothing to recover, the transaction is already in the table, or recovery cannot start now.
+     */
     TransactionTable.@Nullable Entry recover(TransactionId id) {
         boolean fits = !table.contains(id)
                 && table.size() < context.settings().limits().openTransactions();
@@ -132,7 +140,7 @@ final class TransactionDriver {
         return entry;
     }
 
-    /** Takes a step: it becomes records, messages and answers. */
+    /** Executes a step, records it in the timeline and publishes the new events. */
     void advance(TransactionTable.Entry entry, Step step) {
         TimelineRules.note(entry.timeline(), entry.role(), step, context.now());
         follow(entry, step);

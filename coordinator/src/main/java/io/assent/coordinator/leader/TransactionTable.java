@@ -22,8 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of one leader in one term: volatile, and replaced as a whole when the term is lost, never emptied
- * (U2). The loop writes; any thread may look up by id, or look through all.
+ * Holds the in-memory transactions of one leader in one term, together with their timers.
+ *
+ * <p>When the term ends, the table is replaced as a whole and never cleared (U2). Only the event loop modifies it; any
+ * thread may look up a transaction or iterate over all of them.
  */
 final class TransactionTable implements LeaderTable {
 
@@ -40,10 +42,10 @@ final class TransactionTable implements LeaderTable {
     private final Map<String, Set<TransactionId>> behind = new HashMap<>();
     private volatile long issuedSequence = -1;
 
-    /** An instant at which a transaction wants to be woken. */
+    /** A timer of a transaction. */
     record Alarm(long at, TransactionId id) {}
 
-    /** A transaction in the table. */
+    /** The leader's mutable state for one transaction. */
     static final class Entry {
         private final Transaction.Description description;
         private volatile CoordinatorRole role;
@@ -73,12 +75,12 @@ final class TransactionTable implements LeaderTable {
             return Transaction.of(role, description, contacts, completedAt);
         }
 
-        /** What has happened to it here. */
+        /** Returns the events that this leader has recorded for the transaction. */
         CompactTimeline timeline() {
             return timeline;
         }
 
-        /** Tells whoever listens what has happened since it was told last. */
+        /** Publishes the events that have not been published yet, if there are subscribers. */
         void tell(LiveEvents live) {
             if (live.isHeard()) {
                 List<Timeline.Event> events = timeline.readNew();
@@ -88,14 +90,14 @@ final class TransactionTable implements LeaderTable {
             }
         }
 
-        /** Notes when nothing was left to send; the first time counts. */
+        /** Records the time at which nothing was left to send. Only the first call has an effect. */
         void complete(long at) {
             if (completedAt == 0) {
                 completedAt = at;
             }
         }
 
-        /** Notes that a message to a branch was tried, and what went wrong, or null. */
+        /** Counts a delivery attempt to a branch. A null error leaves the branch's last error unchanged. */
         void contact(String branch, @Nullable String error) {
             Map<String, Transaction.Contact> next = new HashMap<>(contacts);
             Transaction.Contact last = next.getOrDefault(branch, Transaction.Contact.NONE);
@@ -103,7 +105,7 @@ final class TransactionTable implements LeaderTable {
             contacts = next;
         }
 
-        /** Notes what is wrong with a branch; true when that is news. */
+        /** Sets a branch's last error without counting an attempt. Returns true if the error has changed. */
         boolean warn(String branch, String error) {
             Transaction.Contact last = contacts.getOrDefault(branch, Transaction.Contact.NONE);
             if (error.equals(last.lastError())) {
@@ -115,12 +117,12 @@ final class TransactionTable implements LeaderTable {
             return true;
         }
 
-        /** Requests that came before the log has what they build on. */
+        /** Returns the requests that are deferred until the log has applied the record that they depend on. */
         List<Request.OfTransaction> deferred() {
             return deferred;
         }
 
-        /** Keeps a request until then, if there is room. */
+        /** Defers a request, or completes it with {@code OVERLOADED} if too many are deferred already. */
         void defer(Request.OfTransaction request) {
             if (deferred.size() >= MAX_DEFERRED) {
                 request.answer().complete(LeaderAnswer.Plain.OVERLOADED);
@@ -129,18 +131,18 @@ final class TransactionTable implements LeaderTable {
             }
         }
 
-        /** Who waits to be told that a keyed begin stands in the log, or null. */
+        /** Returns the pending response of a begin with an idempotency key whose record is not applied yet, or null. */
         @Nullable
         CompletableFuture<LeaderAnswer> begun() {
             return begun;
         }
 
-        /** Until this is answered nobody may see the transaction. */
+        /** Sets or clears the pending begin response. While it is set, the transaction is hidden from readers. */
         void tellWhenBegun(@Nullable CompletableFuture<LeaderAnswer> answer) {
             begun = answer;
         }
 
-        /** Tells who waits that this node leads no more. */
+        /** Completes the deferred requests and the pending begin response with {@code LEADER_CHANGED}. */
         void abandon() {
             deferred.forEach(request -> request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
             CompletableFuture<LeaderAnswer> waits = begun;
@@ -149,14 +151,14 @@ final class TransactionTable implements LeaderTable {
             }
         }
 
-        /** Nanoseconds since the last call, or since it entered the table, for the length of phases. */
+        /** Starts timing a new phase and returns the duration of the previous one in nanoseconds. */
         long lap(long nanos) {
             long length = nanos - phaseSince;
             phaseSince = nanos;
             return length;
         }
 
-        /** When its phase began, in nanoseconds of the leader's clock. */
+        /** Returns the start of the current phase, in nanoseconds of the leader's clock. */
         long phaseSince() {
             return phaseSince;
         }
@@ -188,7 +190,7 @@ final class TransactionTable implements LeaderTable {
         return entries.get(id);
     }
 
-    /** What is remembered of a transaction that left the table, or null. */
+    /** Returns the cached entry of a transaction that has left the table, or null. */
     @Nullable
     Entry recent(TransactionId id) {
         Entry aborted = recentAborted.get(id);
@@ -201,7 +203,10 @@ final class TransactionTable implements LeaderTable {
         return entry == null ? recent(id) : entry;
     }
 
-    /** Who is to hear that this record was applied: one that has ended still hears of its heuristic outcomes. */
+    /**
+     * Returns the entry to notify of an applied record, or null. Records about heuristic outcomes also reach recently
+     * finished transactions.
+     */
     @Nullable
     Entry concernedBy(LogRecord.OfTransaction record) {
 
@@ -210,7 +215,7 @@ final class TransactionTable implements LeaderTable {
         return heuristic ? getOrRecent(record.transaction()) : get(record.transaction());
     }
 
-    /** Those that left the table lately, of each outcome the last one first. */
+    /** Streams the transactions that recently left the table, newest first within each outcome. */
     Stream<Entry> recent() {
         return Stream.concat(recentAborted.newestFirst(), recentCommitted.newestFirst());
     }
@@ -229,10 +234,10 @@ final class TransactionTable implements LeaderTable {
     }
 
     /**
-     * Adds a transaction that this leader issued; only then its number counts as issued.
+     * Adds a transaction that this leader began. Its sequence number counts as issued only after it is in the table.
      *
-     * @param begun who is told when its keyed begin stands in the log, or null
-     * @param nanos when its first phase here begins
+     * @param begun the response to complete when the record of a begin with an idempotency key is applied, or null
+     * @param nanos the start of the first phase
      */
     Entry addIssued(
             CoordinatorRole role,
@@ -246,14 +251,14 @@ final class TransactionTable implements LeaderTable {
         return entry;
     }
 
-    /** Adds one that this leader took over. */
+    /** Adds a transaction that this leader adopted. */
     Entry addAdopted(CoordinatorRole role, long nanos) {
         Entry entry = new Entry(role, Transaction.Description.NONE, nanos);
         entries.put(role.id(), entry);
         return entry;
     }
 
-    /** Lets a transaction leave (L7); what may be shown of it is remembered for a while. */
+    /** Removes a transaction from the table (L7). If it has an outcome, it moves to the cache of recent ones. */
     void remove(Entry entry) {
         Outcome outcome = entry.role().outcome();
         if (outcome == Outcome.ABORTED) {
@@ -265,7 +270,7 @@ final class TransactionTable implements LeaderTable {
         entries.remove(entry.role().id());
     }
 
-    /** Sets the instant at which a transaction wants to be woken, in the place of an earlier one; 0 for never. */
+    /** Sets a transaction's timer, replacing any previous one. A time of 0 cancels the timer. */
     void alarm(Entry entry, long at) {
         if (entry.alarmAt == at) {
             return;
@@ -277,9 +282,9 @@ final class TransactionTable implements LeaderTable {
         }
     }
 
-    /** Has a transaction woken when its role wants that; one that stays in its phase keeps its alarm. */
+    /** Sets the timer that the transaction's role requests. A running timer is kept if the phase is unchanged. */
     void setAlarm(Entry entry, Phase before, long now) {
-        // What was taken over is in its phase from the start, and has no alarm yet.
+        // An adopted transaction starts in its current phase and has no timer yet.
         boolean keeps = before == entry.role().phase() && entry.alarmAt != 0;
         long at = switch (entry.role().timer()) {
             case DEADLINE -> entry.role().origin().deadline();
@@ -290,7 +295,7 @@ final class TransactionTable implements LeaderTable {
         alarm(entry, at);
     }
 
-    /** The next transaction whose time has come, or null. */
+    /** Removes the earliest expired timer and returns its transaction, or returns null if there is none. */
     @Nullable
     Entry due(long now) {
         if (nextAlarm() > now) {
@@ -305,17 +310,17 @@ final class TransactionTable implements LeaderTable {
         return entry;
     }
 
-    /** When the next alarm is due, or a large number. */
+    /** Returns the time of the earliest timer, or {@link Long#MAX_VALUE} if there is none. */
     long nextAlarm() {
         return alarms.isEmpty() ? Long.MAX_VALUE : alarms.first().at();
     }
 
-    /** Notes that the endpoint's lane had no room for a message of this transaction. */
+    /** Adds a transaction to the backlog of an endpoint whose lane had no capacity for its message. */
     void behind(String endpoint, TransactionId id) {
         behind.computeIfAbsent(endpoint, any -> new LinkedHashSet<>()).add(id);
     }
 
-    /** Some transactions that owe the endpoint a message, taken off the list. */
+    /** Removes and returns up to {@code limit} transactions from an endpoint's backlog. */
     List<Entry> takeBehind(String endpoint, int limit) {
         Set<TransactionId> ids = behind.getOrDefault(endpoint, Set.of());
         List<Entry> taken = new ArrayList<>();

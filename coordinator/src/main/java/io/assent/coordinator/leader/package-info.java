@@ -1,4 +1,7 @@
-/** The leader's runtime: one loop for each group drives the protocol roles, and says nothing before the log does. */
+/**
+ * The leader runtime. One event loop per group drives the protocol roles, appends their records to the replicated log
+ * and sends their messages. No outcome is reported ahead of the log or, for Paxos Commit, the acceptors.
+ */
 @NullMarked
 package io.assent.coordinator.leader;
 
