@@ -23,25 +23,25 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.MD5FileUtil;
 
 /**
- * A backup of one group: a snapshot behind a head that tells where in the log it was taken, and the sum by which a file
- * is recognised that was cut short or changed on its way.
+ * Reads and writes the backup format of one group: a header followed by a snapshot. The header holds the snapshot's log
+ * position and an MD5 checksum, which detects a truncated or corrupted file.
  *
- * @param at the last entry that it contains
+ * @param at the last log entry that the backup includes
  */
 record BackupFile(GroupState state, TermIndex at) {
 
     private static final byte[] MAGIC = "ASSENT-BACKUP".getBytes(StandardCharsets.US_ASCII);
     private static final int FORMAT = 1;
 
-    /** Of an MD5 sum. */
+    /** The length of an MD5 checksum. */
     private static final int SUM_BYTES = 16;
 
-    /** What the file of a group is called. */
+    /** Returns the name of a group's backup file. */
     static String nameOf(int group) {
         return "group-" + group + ".backup";
     }
 
-    /** The backup that a snapshot is, while its file is there; once it is open the file may go. */
+    /** Opens a snapshot as a backup. The snapshot file must exist during this call, but may be deleted afterwards. */
     static Backup of(SingleFileSnapshotInfo snapshot) throws IOException {
         ByteArrayOutputStream head = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(head);
@@ -59,9 +59,9 @@ record BackupFile(GroupState state, TermIndex at) {
     }
 
     /**
-     * Reads a backup.
+     * Reads and verifies a backup.
      *
-     * @throws IOException when it is none, of a newer version, or not whole; the message says which
+     * @throws IOException if the file is not a backup, has an unsupported format or is damaged
      */
     static BackupFile read(Path file) throws IOException {
         try (InputStream bytes = new BufferedInputStream(Files.newInputStream(file))) {

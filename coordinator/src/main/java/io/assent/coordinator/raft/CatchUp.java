@@ -2,7 +2,10 @@ package io.assent.coordinator.raft;
 
 import java.util.concurrent.TimeUnit;
 
-/** How a replica keeps up with what is committed; looked at by one thread. */
+/**
+ * Tracks whether a replica has caught up with the commit index, and detects when it stops applying entries. Not
+ * thread-safe.
+ */
 final class CatchUp {
 
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -14,10 +17,10 @@ final class CatchUp {
     private boolean caughtUp;
 
     /**
-     * Notes how things stand.
+     * Records the replica's current progress.
      *
-     * @param follows whether a leader is known, and an entry of its term is applied
-     * @return whether everything committed has been applied here at least once since the start
+     * @param follows whether a leader is known and an entry of its term has been applied
+     * @return whether the replica has applied all committed entries at least once since startup
      */
     boolean look(long applied, long committed, boolean follows) {
         long now = System.nanoTime();
@@ -29,14 +32,14 @@ final class CatchUp {
         if (stuck) {
             movedAt = now;
         }
-        // Twice in a row: the leader is known a moment before what it has committed.
+        // Require two consecutive samples, because the leader becomes known slightly before its commit index does.
         boolean levelBefore = level;
         level = follows && applied >= committed;
         caughtUp |= level && levelBefore;
         return caughtUp;
     }
 
-    /** Whether, at the last look, nothing had been applied for long although there is something to apply. */
+    /** Returns whether the last sample found committed entries waiting and no progress for a long time. */
     boolean isStuck() {
         return stuck;
     }

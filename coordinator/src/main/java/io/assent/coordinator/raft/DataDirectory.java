@@ -20,9 +20,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * The directory of one node's logs, held by one process at a time. Outside the engine's part a marker says which node
- * and which groups it belongs to: a replica that lost its data must not come back empty under its old name, because it
- * would vote again in terms in which it has voted, and acknowledged entries could be lost.
+ * Locks and validates the directory that holds a node's Raft logs.
+ *
+ * <p>A {@link NodeMarker} outside the Ratis storage records the node and the groups that the data belongs to. It
+ * prevents a replica that has lost its data from restarting empty under its old id. Such a replica could vote twice in
+ * a term, and acknowledged entries could be lost.
  */
 final class DataDirectory implements AutoCloseable {
 
@@ -41,10 +43,10 @@ final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Takes the directory.
+     * Locks and validates the directory, and restores the groups from backups if required.
      *
-     * @param marker where the marker is, or null for a file in the directory
-     * @throws StartupRefusedException when another process has it, or its content does not fit this node
+     * @param marker the location of the marker file, or null for the default inside the directory
+     * @throws StartupRefusedException if another process holds the directory, or its contents do not match this node
      */
     static DataDirectory open(Topology topology, OwnReplica own, @Nullable Path marker) {
         Path root = topology.dataDir();
@@ -52,7 +54,7 @@ final class DataDirectory implements AutoCloseable {
             DataDirectory directory = new DataDirectory(topology, own, NodeMarker.file(root, marker), lock);
             directory.check();
             if (own.enters()) {
-                // Before there are any data: without it they would be taken for those of the replica that is lost.
+                // Write the marker before any data, or the data would be mistaken for that of the lost replica.
                 directory.content(true).write(directory.marker);
             }
             if (own.restores()) {
@@ -62,7 +64,10 @@ final class DataDirectory implements AutoCloseable {
         });
     }
 
-    /** All at once: the groups are there when the marker names their replicas, or the next start begins anew. */
+    /**
+     * Restores all groups atomically. They are moved into place only after the marker names the new replica, so an
+     * interrupted restore starts over at the next startup.
+     */
     private void restore() throws IOException {
         Path backups = topology.backups();
         if (backups != null) {
@@ -74,7 +79,7 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Where the engine keeps its groups. */
+    /** Returns the directory in which Ratis stores its groups. */
     Path groups() {
         return groupsOf(root);
     }
@@ -83,12 +88,12 @@ final class DataDirectory implements AutoCloseable {
         return dataDir.resolve("raft");
     }
 
-    /** Where the engine puts groups that were removed. */
+    /** Returns the directory to which Ratis moves removed groups. */
     Path removed() {
         return root.resolve("removed");
     }
 
-    /** Writes the marker where it does not say it yet: from now on the groups of this node have data. */
+    /** Records in the marker that this node's groups now have data, unless the marker is already up to date. */
     void mark() {
         try {
             NodeMarker content = content(false);
@@ -138,7 +143,7 @@ final class DataDirectory implements AutoCloseable {
                     "Set assent.node.id to \"" + node + "\", or assent.node.data-dir to this node's own directory.");
         }
         if (own.enters() || own.restores()) {
-            return; // Nothing was promised under its name yet.
+            return; // This replica id has not voted or acknowledged anything yet.
         }
         Set<Integer> marked = new TreeSet<>(content.groups().keySet());
         if (!present.containsAll(marked)) {
@@ -156,7 +161,7 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** The vote is one small file; without it this replica could vote twice in a term. */
+    /** Verifies the file that holds the Raft vote. Without it, this replica could vote twice in a term. */
     private void checkVote(Topology.Group group) throws IOException {
         Path file = current(group).resolve("raft-meta");
         Properties vote = new Properties();
@@ -172,8 +177,9 @@ final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * The members in the log win over the configuration; two opinions about them could become two leaders. Only a node
-     * that lost its data is away, until it has joined anew.
+     * Verifies that the stored membership matches the configuration. The stored membership takes precedence, and two
+     * conflicting views could elect two leaders. The only permitted difference is a node that was removed after losing
+     * its data and has not rejoined yet.
      */
     private void checkMembers(Topology.Group group, @Nullable NodeMarker content) throws IOException {
         Set<String> stored = storedNodes(group);
@@ -192,7 +198,10 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** The nodes of the members; empty when a full disk has emptied the file: the log itself has them too. */
+    /**
+     * Returns the nodes in the stored membership. The result is empty if a full disk has truncated the file, which is
+     * tolerated because the log also contains the membership.
+     */
     private Set<String> storedNodes(Topology.Group group) throws IOException {
         Path file = current(group).resolve("raft-meta.conf");
         Set<String> stored = new TreeSet<>();
@@ -213,7 +222,7 @@ final class DataDirectory implements AutoCloseable {
                 .resolve("current");
     }
 
-    /** The groups of which there are data. */
+    /** Returns the numbers of the groups that have data in this directory. */
     private Set<Integer> presentGroups() throws IOException {
         if (!Files.isDirectory(groups())) {
             return Set.of();

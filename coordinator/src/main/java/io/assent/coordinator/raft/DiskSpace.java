@@ -9,9 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the free space of the data directory, and keeps a file of ballast there. On a disk that is really full the
- * engine would replace the file with its vote by an empty one, and the node could never come back: the ballast goes
- * first, so that there is room for the vote while the node stops.
+ * Monitors the free space in the data directory and reserves some of it with a ballast file.
+ *
+ * <p>On a completely full disk, Ratis would replace the file that holds its vote with an empty one, and the node could
+ * never restart. Deleting the ballast first leaves room for that file while the node shuts down.
  */
 final class DiskSpace {
 
@@ -24,7 +25,7 @@ final class DiskSpace {
     private final long ballastBytes;
     private boolean low;
 
-    /** How much room there is. */
+    /** The level of free space. */
     enum Level {
         AMPLE,
         LOW,
@@ -39,13 +40,13 @@ final class DiskSpace {
     }
 
     /**
-     * Looks at the disk, and puts the ballast on it when there is room and none yet.
+     * Checks the free space, and creates the ballast file if it is missing and there is room for it.
      *
-     * @throws IOException when the free space cannot be read
+     * @throws IOException if the free space cannot be determined
      */
     synchronized Level look() throws IOException {
         long free = free();
-        // More than the bound to leave the state, or a file that is written and deleted would end it at every turn.
+        // Leaving LOW requires a 10% margin. Otherwise a temporary file could toggle the level at every check.
         low = free < lowBytes || (low && free < lowBytes + lowBytes / 10);
         if (free < fullBytes()) {
             return Level.FULL;
@@ -56,7 +57,7 @@ final class DiskSpace {
         return low ? Level.LOW : Level.AMPLE;
     }
 
-    /** Deletes the ballast; true when there was any. */
+    /** Deletes the ballast file. Returns true if a file was deleted. */
     synchronized boolean release() {
         try {
             return Files.deleteIfExists(ballast);
@@ -66,7 +67,10 @@ final class DiskSpace {
         }
     }
 
-    /** Below this the disk counts as full; with ballast that is a part of it, so that all of it is left for the end. */
+    /**
+     * Returns the free space below which the disk counts as full. The threshold is a fraction of the ballast size, with
+     * a fixed minimum, so that the whole ballast is still available for the shutdown.
+     */
     private long fullBytes() {
         return Math.max(64 * 1024, ballastBytes / 4);
     }

@@ -7,12 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.util.JavaUtils;
 
-/** A request to the engine, which may fail in three ways: it throws, its future fails, or its reply says so. */
+/** An asynchronous Ratis request, which can fail by throwing, by failing its future, or with an unsuccessful reply. */
 @FunctionalInterface
 interface EngineCall {
     CompletableFuture<RaftClientReply> send() throws IOException;
 
-    /** Sends it; completes with why it failed, or with nothing. */
+    /** Sends the request and completes with the cause of any kind of failure, or with an empty result on success. */
     static CompletableFuture<Optional<Throwable>> failureOf(EngineCall call) {
         try {
             return call.send().handle((reply, failure) -> {

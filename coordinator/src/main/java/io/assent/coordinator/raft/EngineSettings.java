@@ -11,10 +11,10 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.springframework.util.unit.DataSize;
 
-/** The engine's settings: what the properties say, and what must not be a choice. */
+/** Builds the Ratis configuration from {@link LogProperties} and from fixed values that must not be configurable. */
 final class EngineSettings {
 
-    /** A longer pause of the JVM would close the engine silently. */
+    /** Disables the close threshold. Ratis silently closes the server after a JVM pause that exceeds it. */
     private static final TimeDuration NEVER = TimeDuration.valueOf(3_650, TimeUnit.DAYS);
 
     private static final int PURGE_GAP = 1_024;
@@ -22,9 +22,9 @@ final class EngineSettings {
     private static final int FRAME_BYTES = 8;
 
     /**
-     * Of a group at a follower. What runs there waits for nothing that runs there: it adds to the log, one after the
-     * other, or tells the leader that something was added. The only long step is the call that hands leadership over,
-     * once at a time and with a time limit of its own.
+     * The size of a group's thread pools on a follower. A small pool cannot deadlock, because its tasks never wait for
+     * each other: they append to the log in sequence or acknowledge an append to the leader. The only long task is a
+     * leadership transfer, which runs one at a time and has its own timeout.
      */
     private static final int THREADS = 4;
 
@@ -45,7 +45,7 @@ final class EngineSettings {
         return settings;
     }
 
-    /** Where the groups are; apart, because the engine reads it at two moments, see {@link RaftNode}. */
+    /** Sets the storage directories. Separate from the rest because Ratis reads them twice; see {@link EngineStart}. */
     static void directories(RaftProperties settings, Path groups, Path removed) {
         RaftServerConfigKeys.setStorageDir(settings, List.of(groups.toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(settings, removed.toFile());
@@ -58,14 +58,14 @@ final class EngineSettings {
     }
 
     /**
-     * Without a bound each burst of entries makes as many threads as are added at the same time. A cached pool with a
-     * bound would have one thread only, however large the bound: it makes another one when its queue is full, and its
-     * queue never is.
+     * Configures fixed thread pools. An unbounded pool would create a thread for every concurrent append in a burst. A
+     * bounded cached pool would never grow beyond one thread, because it adds threads only when its queue is full,
+     * which never happens.
      */
     private static void threads(RaftProperties settings) {
         RaftServerConfigKeys.ThreadPool.setServerCached(settings, false);
         RaftServerConfigKeys.ThreadPool.setServerSize(settings, THREADS);
-        // For clients that come over the network: there are none, and whoever is none gets no more threads than this.
+        // This pool serves network clients. There are none, and the bound limits what an unexpected one can consume.
         RaftServerConfigKeys.ThreadPool.setClientCached(settings, false);
         RaftServerConfigKeys.ThreadPool.setClientSize(settings, THREADS);
     }
@@ -74,7 +74,7 @@ final class EngineSettings {
         RaftServerConfigKeys.Log.setCorruptionPolicy(settings, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(settings, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(settings, false);
-        // The engine's reads are not linearizable and are not used.
+        // Ratis reads are not linearizable and are not used.
         RaftServerConfigKeys.Read.setOption(settings, RaftServerConfigKeys.Read.Option.DEFAULT);
         RaftServerConfigKeys.Read.setLeaderLeaseEnabled(settings, false);
     }
@@ -89,7 +89,7 @@ final class EngineSettings {
     private static void segments(RaftProperties settings, LogProperties.Segment segment) {
         RaftServerConfigKeys.Log.setSegmentSizeMax(settings, size(segment.size()));
         RaftServerConfigKeys.Log.setPreallocatedSize(settings, size(segment.preallocated()));
-        // The engine wants room for what frames an entry beside a whole message to a follower.
+        // Ratis requires the write buffer to hold a whole message to a follower plus the framing of an entry.
         RaftServerConfigKeys.Log.setWriteBufferSize(
                 settings, SizeInBytes.valueOf(segment.writeBuffer().toBytes() + FRAME_BYTES));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(settings, segment.cachedSegments());
@@ -101,7 +101,7 @@ final class EngineSettings {
         RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(settings, snapshot.threshold());
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(settings, snapshot.onStop());
         RaftServerConfigKeys.Snapshot.setRetentionFileNum(settings, snapshot.retained());
-        // A replica that is away gets a snapshot when it comes back; its absence must not fill the others' disks.
+        // Purge even if a replica is down, so that it cannot fill the other disks. It gets a snapshot on its return.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(settings, true);
         RaftServerConfigKeys.Log.setPurgeGap(settings, (int) Math.min(PURGE_GAP, snapshot.threshold()));
     }

@@ -3,13 +3,15 @@ package io.assent.coordinator.raft;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long ago entries reached this replica. The engine does not say, so the end of the log is sampled: an entry that
- * is behind the end of one sample and before the end of the next came after the first. What is told is therefore never
- * too little, and too much by at most the time between two samples.
+ * Estimates how long ago an entry reached this replica, which determines the staleness of bounded reads.
+ *
+ * <p>Ratis does not expose arrival times, so the end of the log is sampled periodically. An entry beyond the end of a
+ * sample arrived after that sample was taken. The estimate is therefore never too low, and too high by at most one
+ * sampling interval.
  */
 final class Freshness {
 
-    /** Told when it is longer ago than the samples go back. */
+    /** The age reported for an entry that is older than the retained samples. */
     static final long UNKNOWN = Long.MAX_VALUE;
 
     private static final int SAMPLES = 128;
@@ -18,14 +20,14 @@ final class Freshness {
     private final long[] ends = new long[SAMPLES];
     private int count;
 
-    /** Notes the index of the last entry in the log. */
+    /** Records the index of the last entry currently in the log. */
     synchronized void sample(long lastIndex) {
         times[count % SAMPLES] = System.nanoTime();
         ends[count % SAMPLES] = lastIndex;
         count++;
     }
 
-    /** How long ago this entry came, at most; {@link #UNKNOWN} when that is not known. */
+    /** Returns an upper bound on the milliseconds since the entry arrived, or {@link #UNKNOWN}. */
     synchronized long millisSince(long index) {
         for (int back = 1; back <= Math.min(count, SAMPLES); back++) {
             int slot = (count - back) % SAMPLES;

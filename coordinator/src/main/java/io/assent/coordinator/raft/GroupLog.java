@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The log of one group on this node. */
+/**
+ * Implements {@link Log} for one group on top of a Ratis division. Submits batches, reports their results, and tracks
+ * leadership and replication progress.
+ */
 final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
 
-    /** The high half of every group's id in the engine, "assent" in ASCII; the low half is the group's number. */
+    /** The high 64 bits of every Ratis group id, "assent" in ASCII. The low 64 bits are the group number. */
     private static final long ID_PREFIX = 0x6173_7365_6e74_0000L;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
@@ -53,10 +56,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     private volatile boolean accepting = true;
     private volatile boolean caughtUp;
     private final CatchUp progress = new CatchUp();
-    /** The term in which this replica leads and is ready, 0 when it does not; changed under {@code leadership}. */
+    /** The term in which this replica is the ready leader, or 0. Writes are guarded by {@code leadership}. */
     private volatile long leads;
 
-    /** The log of a group; {@code node} is told what concerns all of them. */
+    /** Creates the log of a group. Fatal failures are reported to {@code node}. */
     GroupLog(
             Topology.Group group,
             LogEntry.Origin origin,
@@ -94,7 +97,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         return RaftGroupId.valueOf(new UUID(ID_PREFIX, group));
     }
 
-    /** The group's number in this id of the engine, or -1 when it is not one of ours. */
+    /** Returns the group number in a Ratis group id, or -1 if the id is not one of Assent's. */
     static int numberOf(UUID id) {
         return id.getMostSignificantBits() == ID_PREFIX && id.getLeastSignificantBits() >>> 16 == 0
                 ? (int) id.getLeastSignificantBits()
@@ -117,19 +120,19 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         return division;
     }
 
-    /** Begins to take batches: the engine runs the group. */
+    /** Starts accepting batches. Called once Ratis is running the group. */
     void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashes) {
         division = opened;
         submitter.start(crashes);
         verify(opened);
     }
 
-    /** Whether batches are taken when this replica leads. */
+    /** Sets whether this replica accepts batches while it is the leader. */
     void accept(boolean now) {
         accepting = now;
     }
 
-    /** Looks at what nobody tells: deadlines, and how far the log has come. */
+    /** Performs the periodic checks for which Ratis has no callback: append timeouts, leadership and progress. */
     void watch(long appendTimeoutNanos) {
         submitter.giveUpOlderThan(appendTimeoutNanos);
         RaftServer.Division present = division;
@@ -152,7 +155,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         }
     }
 
-    /** Takes no more batches and gives up those under way; this replica does not lead any more. */
+    /** Stops accepting batches, abandons those in flight and reports the loss of leadership. */
     void close() {
         accepting = false;
         submitter.close();
@@ -220,7 +223,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         return membership.settle(this, holder, replica);
     }
 
-    /** Whether this replica is a member of the group, as far as it knows. */
+    /** Returns whether this replica is a member of the group according to its own Raft configuration. */
     boolean isMember() {
         RaftServer.Division present = division;
         return present != null
@@ -243,7 +246,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
                 division.getRaftLog().getNextIndex() - 1, division.getRaftLog().getLastCommittedIndex());
     }
 
-    /** The engine may tell the loss of a leadership before its gain: then nobody would tell it again. */
+    /**
+     * Checks that this replica is still the leader. Ratis may report the loss of leadership before the gain, in which
+     * case no further callback would correct it.
+     */
     private void verify(RaftServer.Division present) {
         DivisionInfo info = present.getInfo();
         long term = leads;
@@ -265,7 +271,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         }
     }
 
-    /** At the group itself: the node's entrance would make the caller wait for a thread of its pool. */
+    /** Submits an entry directly to the division. Going through the server would wait for a thread of its pool. */
     @Override
     public CompletableFuture<RaftClientReply> submit(long number, byte[] entry) throws IOException {
         if (!(division instanceof RaftClientAsynchronousProtocol present)) {
@@ -295,7 +301,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         }
     }
 
-    // What the state machine tells
+    // State machine callbacks
 
     @Override
     public @Nullable PendingBatch requested(RaftClientRequest request) {

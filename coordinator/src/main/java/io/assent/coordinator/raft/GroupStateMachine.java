@@ -29,11 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the log of one group to its {@link GroupState}, the same on every replica, live and in replay.
+ * The Ratis state machine that applies a group's log to its {@link GroupState}. It behaves identically on every
+ * replica, both live and during replay.
  *
- * <p>The engine applies on one thread, and only that thread changes the state and its last term. Nothing here throws at
- * the engine while it applies: that would close the group on every replica. An entry that cannot be applied freezes the
- * state instead, so that nothing is answered from a state that misses an entry, and ends the process.
+ * <p>Ratis applies entries on a single thread, and only that thread changes the state and its last term. Applying never
+ * throws to Ratis, because that would close the group on every replica. If an entry cannot be applied, the state is
+ * frozen and the process terminates, so that no response is based on a state that skipped an entry.
  */
 final class GroupStateMachine extends BaseStateMachine {
 
@@ -46,34 +47,34 @@ final class GroupStateMachine extends BaseStateMachine {
     private final Object installing = new Object();
     private volatile GroupState state;
     private volatile boolean frozen;
-    /** Of the applying thread only: the leader's own first entry is being applied. */
+    /** Whether the leader's first entry of its term is being applied. Confined to the applying thread. */
     private boolean becomesReady;
-    /** Of the applying thread only: {@link System#nanoTime} before which no snapshot is tried, 0 for at once. */
+    /** The earliest {@link System#nanoTime} for the next snapshot attempt, or 0. Confined to the applying thread. */
     private long snapshotRetryAt;
 
-    /** What the group is told, on threads of the engine; implementations return at once and never throw. */
+    /** Callbacks to the group, invoked on Ratis threads. Implementations must not block or throw. */
     interface Hooks {
 
-        /** The batch of this process that the engine is asked to append, or null when the request is not ours. */
+        /** Returns the pending batch behind an append request, or null if the request is not one of this process's. */
         @Nullable
         PendingBatch requested(RaftClientRequest request);
 
-        /** An entry was applied, with these results in the order of its records. */
+        /** Called when an entry has been applied. The results are in record order. */
         void applied(LogEntry entry, TermIndex at, List<ApplyResult> results);
 
-        /** This replica leads, and its own first entry of this term is applied. */
+        /** Called when this replica is the leader and has applied its first entry of the term. */
         void ready(long term);
 
-        /** This replica does not lead. */
+        /** Called when this replica is not the leader. */
         void notLeading();
 
-        /** An entry of the log cannot be applied. */
+        /** Called when an entry cannot be applied. */
         void frozen(TermIndex at, Throwable cause);
 
-        /** The log cannot be written or read. */
+        /** Called when the log cannot be written or read. */
         void logFailed(@Nullable Throwable cause);
 
-        /** The engine closed the group. */
+        /** Called when Ratis has closed the group. */
         void closed();
     }
 
@@ -86,7 +87,7 @@ final class GroupStateMachine extends BaseStateMachine {
         return state;
     }
 
-    // Life cycle
+    // Lifecycle
 
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
@@ -113,7 +114,7 @@ final class GroupStateMachine extends BaseStateMachine {
         setLastAppliedTermIndex(snapshot.getTermIndex());
     }
 
-    /** Called before the received files of a snapshot are moved into place; ends PAUSED. */
+    /** Syncs a received snapshot to disk and moves to PAUSED. Called before Ratis moves the files into place. */
     @Override
     public void pause() {
         synchronized (installing) {
@@ -123,7 +124,7 @@ final class GroupStateMachine extends BaseStateMachine {
             try {
                 snapshots.forceReceived();
             } catch (IOException e) {
-                // The engine knows no failure of this call; the group must not drop its log for such a snapshot.
+                // Ratis does not expect this call to fail, but must not discard the log for an unsynced snapshot.
                 hooks.logFailed(e);
                 throw new IllegalStateException("The received snapshot cannot be forced to disk", e);
             }
@@ -132,7 +133,7 @@ final class GroupStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Called on the applying thread when the received files are in place; ends RUNNING. */
+    /** Loads an installed snapshot and moves to RUNNING. Called on the applying thread once the files are in place. */
     @Override
     public void reinitialize() throws IOException {
         synchronized (installing) {
@@ -167,7 +168,10 @@ final class GroupStateMachine extends BaseStateMachine {
         return context;
     }
 
-    /** The last point before the engine appends, serial and under its locks: from here on the fate is the log's. */
+    /**
+     * Marks the batch as appended, or rejects it if it has been abandoned. Ratis calls this serially and under its
+     * locks, just before the append. From then on only the log determines the batch's result.
+     */
     @Override
     public TransactionContext preAppendTransaction(TransactionContext context) throws IOException {
         if (!(context.getStateMachineContext() instanceof PendingBatch batch) || !batch.append()) {
@@ -202,7 +206,7 @@ final class GroupStateMachine extends BaseStateMachine {
         hooks.applied(entry, at, Collections.unmodifiableList(results));
     }
 
-    /** An entry of the engine's own was applied; also called on the applying thread. */
+    /** Advances the state past an internal Ratis entry. Also called on the applying thread. */
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         if (frozen) {
@@ -216,7 +220,10 @@ final class GroupStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Called just before {@link #notifyTermIndexUpdated} for the same entry, which knows its term. */
+    /**
+     * Defers the readiness callback to {@link #notifyTermIndexUpdated}, which follows for the same entry and provides
+     * its term.
+     */
     @Override
     public void notifyLeaderReady() {
         becomesReady = true;
@@ -241,7 +248,11 @@ final class GroupStateMachine extends BaseStateMachine {
 
     // Snapshots
 
-    /** Takes a snapshot on the applying thread, so the state holds still; the index of the last one, or -1. */
+    /**
+     * Takes a snapshot. Runs on the applying thread, so the state cannot change meanwhile.
+     *
+     * @return the index of the snapshot's last entry, or -1 if no snapshot could be taken
+     */
     @Override
     public long takeSnapshot() {
         TermIndex at = getLastAppliedTermIndex();
@@ -263,7 +274,7 @@ final class GroupStateMachine extends BaseStateMachine {
         }
     }
 
-    /** The newest snapshot on the disk, or null. */
+    /** Returns the newest snapshot on disk, or null if there is none. */
     @Nullable
     SingleFileSnapshotInfo latestSnapshot() {
         return snapshots.latest();

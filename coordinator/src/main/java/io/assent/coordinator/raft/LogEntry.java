@@ -11,29 +11,31 @@ import java.io.UncheckedIOException;
 import java.util.List;
 
 /**
- * The content of one entry of the log: a header that says which process handed the batch over, and its records. The
- * header only routes the results back to whoever waits for them; of it, what is applied depends on the term alone (G2).
+ * The payload of one Raft log entry: a header that identifies the submitting process, followed by a batch of records.
  *
- * @param origin the process that handed the batch over
- * @param batch its number there
- * @param term the term of the leader that wrote the records, or {@link #UNTOLD} in a log of the first format
- * @param records the batch, perhaps empty
+ * <p>The origin and batch number only route the results back to the submitter. The term is the only header field that
+ * affects how the records are applied (G2).
+ *
+ * @param origin the process that submitted the batch
+ * @param batch the batch number within that process
+ * @param term the term of the leader that wrote the records, or {@link #UNTOLD} for an entry in the first format
+ * @param records the records; may be empty
  */
 record LogEntry(Origin origin, long batch, long term, List<LogRecord> records) {
 
-    /** The first format did not tell the term; such an entry is taken for one of its own term. */
+    /** The term of an entry in the first format, which has no term field. The entry's Raft term is used instead. */
     static final long UNTOLD = -1;
 
     private static final int WITHOUT_TERM = 1;
 
-    /** The format of the header that is written; every format up to it is read. */
+    /** The header format that this version writes. All earlier formats can be read. */
     private static final int FORMAT = 2;
 
     /**
-     * One run of one node.
+     * Identifies one run of a node's process.
      *
-     * @param node the node's id
-     * @param nonce a random number of this run, so that a run does not take answers to the one before it for its own
+     * @param node the node id
+     * @param nonce a random number per run, so that a restarted node does not mistake earlier entries for its own
      */
     record Origin(String node, long nonce) {}
 
@@ -59,10 +61,10 @@ record LogEntry(Origin origin, long batch, long term, List<LogRecord> records) {
     }
 
     /**
-     * Reads an entry.
+     * Decodes an entry.
      *
-     * @throws UncheckedIOException when it is cut short
-     * @throws IllegalArgumentException when it is of an unknown format, or holds a record of an unknown kind
+     * @throws UncheckedIOException if the entry is truncated
+     * @throws IllegalArgumentException if the format or a record type is unknown
      */
     static LogEntry ofBytes(byte[] bytes) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));

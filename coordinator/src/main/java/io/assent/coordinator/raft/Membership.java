@@ -23,18 +23,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands over the groups that this node leads, and changes their members, one at a time (Ongaro 2014, section 4.1). A node that
- * lost its data comes back as another replica: first the lost one leaves, then the new one comes in. The other order, or
- * both at once, would have the leader talk to the new one under the name of the lost one, at whose address it listens.
+ * Transfers leadership and changes the membership of the groups that this node leads, one replica at a time (Ongaro
+ * 2014, section 4.1).
+ *
+ * <p>A node that has lost its data rejoins as a new replica. The lost replica is removed before the new one is added.
+ * Both use the same address, so in any other order the leader would contact the new replica under the lost one's id.
  */
 final class Membership {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** A replica that is only slow, or being restarted, is not lost. */
+    /** How long a replica must be unreachable to count as lost, rather than slow or restarting. */
     private static final long LOST_AFTER_MILLIS = 5_000;
 
-    /** Longer than a change takes when the new replica has little to catch up with. */
+    /** How long a call waits for a change. Sufficient when the new replica has little to catch up on. */
     private static final long PATIENCE_MILLIS = 1_000;
 
     private static final String UNDER_WAY = "a change of its replicas is under way";
@@ -47,7 +49,7 @@ final class Membership {
         this.properties = properties;
     }
 
-    /** Hands the leadership of a group that is led here to one of these replicas; never fails. */
+    /** Transfers leadership to an eligible replica if this node leads the group. Never completes exceptionally. */
     CompletableFuture<?> transfer(GroupLog log, Predicate<String> to) {
         RaftServer.Division division = log.division();
         String next = division == null || !division.getInfo().isLeader()
@@ -67,7 +69,7 @@ final class Membership {
                         () -> LOG.info("group={} is handed over to node={}", group, next)));
     }
 
-    /** The follower that answers and has most of the log, among those that may lead. */
+    /** Returns the eligible, responsive follower with the most complete log. */
     private Optional<String> successor(RaftServer.Division division, Predicate<String> to) {
         long silent = 2 * properties.election().timeoutMax().toMillis();
         return Replicas.followers(division).stream()
@@ -76,7 +78,7 @@ final class Membership {
                 .map(Replicas.Follower::replica);
     }
 
-    /** See {@link io.assent.coordinator.leader.Log#settle}. */
+    /** Implements {@link io.assent.coordinator.leader.Log#settle}. */
     CompletableFuture<Members> settle(GroupLog log, String node, @Nullable String replica) {
         RaftServer.Division division = log.division();
         if (division == null || !division.getInfo().isLeader()) {
@@ -124,7 +126,7 @@ final class Membership {
         return change(server, log, members, grown);
     }
 
-    /** Null when the leader has not heard of it for long enough. */
+    /** Returns the reason why a replica cannot be considered lost, or null if it has been unreachable long enough. */
     private static @Nullable String whyNotLost(RaftServer.Division division, RaftPeerId replica) {
         if (division.getId().equals(replica)) {
             return replica + " leads the group";

@@ -18,16 +18,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The small file that says whose the data are, outside the engine's part of them.
+ * The marker file that records which node and replica own a data directory. It is kept outside the Ratis storage.
  *
- * @param node id of the node
- * @param replica id of its replicas among the members of their groups
- * @param groups of which there are data, each with the nodes on which it was created; empty when they were not written
- * @param entering whether the replica is not yet a member of any group: its data may be missing, nothing was promised
+ * @param node the node id
+ * @param replica the member id of this node's replica in each of its groups
+ * @param groups the groups that have data, each with the nodes on which it was created; the set of nodes is empty if it
+ *     was not recorded
+ * @param entering whether the replica has yet to join any group; if so, it has made no promises and its data may be
+ *     missing
  */
 record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> groups, boolean entering) {
 
-    /** Without a replica of its own the node is named as in the first format, which an older version understands. */
+    /** The first format, which older versions can read. Written whenever the replica id equals the node id. */
     private static final String PLAIN = "1";
 
     private static final String WITH_REPLICA = "2";
@@ -36,16 +38,16 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
         groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     }
 
-    /** Where it is, for these data. */
+    /** Returns the path of the marker: the configured location if there is one, else a file in the data directory. */
     static Path file(Path dataDir, @Nullable Path elsewhere) {
         return elsewhere == null ? dataDir.resolve("node") : elsewhere;
     }
 
     /**
-     * Reads it.
+     * Reads a marker file.
      *
-     * @return null when there is none
-     * @throws StartupRefusedException when it is of a format that this version does not know
+     * @return the marker, or null if the file does not exist
+     * @throws StartupRefusedException if this version does not support the file's format
      */
     static @Nullable NodeMarker read(Path file) throws IOException {
         if (!Files.exists(file)) {
@@ -76,7 +78,7 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
                 Boolean.parseBoolean(content.getProperty("entering", "false")));
     }
 
-    /** Writes it; it is on the disk when this returns. */
+    /** Writes the marker and syncs it to disk. */
     void write(Path file) throws IOException {
         Files.createDirectories(file.toAbsolutePath().getParent());
         boolean plain = replica.equals(node);

@@ -10,29 +10,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who this node is among the members of its groups.
+ * The identity under which this node takes part in its groups, and how it must start.
  *
- * @param id the same in every group
- * @param enters whether it is in no group yet, and has promised nothing: what the node was before must be taken out of
- *     its groups before the engine starts
- * @param restores whether it is to found its groups anew from backups
- * @param hasData whether there are logs of it
+ * @param id the replica id, which is the same in every group
+ * @param enters whether this is a new replica that belongs to no group yet and has made no promises; the node's
+ *     previous replica must be removed from its groups before Ratis starts
+ * @param restores whether the groups are to be restored from backups
+ * @param hasData whether the replica has logs on disk
  */
 record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnReplica.class);
 
     /**
-     * What the marker says; without data, another replica of this node when it is to join.
+     * Determines the identity from the marker and the data directory. A node without data gets a new replica id if it
+     * is configured to join or restore.
      *
-     * @throws StartupRefusedException when the marker cannot be read
+     * @throws StartupRefusedException if the marker cannot be read, or a restore finds partial data
      */
     static OwnReplica of(Topology topology, @Nullable Path elsewhere) {
         Path file = NodeMarker.file(topology.dataDir(), elsewhere);
         try {
             NodeMarker marker = NodeMarker.read(file);
             if (marker != null && !marker.node().equals(topology.self())) {
-                return new OwnReplica(topology.self(), false, false, true); // The directory will not be opened.
+                return new OwnReplica(topology.self(), false, false, true); // Opening the directory will fail.
             }
             boolean hasData = hasFiles(DataDirectory.groupsOf(topology.dataDir()));
             if (topology.backups() != null) {
@@ -56,7 +57,10 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
         }
     }
 
-    /** With half of its data it would start as an empty cluster, and its operator would take that for the restored one. */
+    /**
+     * Fails startup if a restore finds acceptor data but no logs. The node would otherwise start an empty cluster that
+     * the operator could mistake for the restored one. If there are logs, only warns that the restore is skipped.
+     */
     private static void refuseUnlessWhole(Topology topology, boolean hasData) {
         if (!hasData) {
             throw new StartupRefusedException(
@@ -69,13 +73,16 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
                 topology.dataDir());
     }
 
-    /** A log or an acceptor's records that are still there belong to a replica that has promised something. */
+    /**
+     * Returns whether there are neither logs nor acceptor records. Either would belong to a replica that has made
+     * promises.
+     */
     private static boolean isEmpty(Topology topology) throws IOException {
         return !hasFiles(DataDirectory.groupsOf(topology.dataDir()))
                 && !hasFiles(topology.dataDir().resolve("acceptors"));
     }
 
-    /** A start that was refused may leave a lock behind. */
+    /** Returns whether a directory contains files other than lock files, which a failed startup may leave behind. */
     private static boolean hasFiles(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return false;

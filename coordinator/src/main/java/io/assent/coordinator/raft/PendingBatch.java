@@ -7,24 +7,25 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of this process between {@code append} and the one thing that is told about it. What becomes of it is decided
- * by a single change of its stage, so a deadline, an answer of the engine and the applied entry cannot contradict each
- * other: a batch that was given up before the engine appended it is never appended afterwards.
+ * Tracks a batch from its submission until its result is reported.
+ *
+ * <p>One atomic change of stage decides the result, so a timeout, a Ratis reply and the applied entry cannot contradict
+ * each other. A batch that is abandoned before Ratis appends it is never appended later.
  */
 final class PendingBatch {
 
     private enum Stage {
-        /** Waits for the submitter. */
+        /** Waiting for the submitter thread. */
         QUEUED,
-        /** Handed to the engine, which has not appended it yet. */
+        /** Submitted to Ratis, but not appended yet. */
         SUBMITTED,
-        /** In the log of this replica: only the log knows its fate. */
+        /** Appended to the local log, which now determines the result. */
         APPENDED,
-        /** Told. */
+        /** The result has been reported. */
         SETTLED
     }
 
-    /** What to tell of a batch that is given up. */
+    /** The result to report for an abandoned batch. */
     enum Verdict {
         REFUSED,
         UNKNOWN
@@ -38,11 +39,11 @@ final class PendingBatch {
     private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.QUEUED);
 
     /**
-     * A batch that waits.
+     * Creates a queued batch.
      *
-     * @param number unique in this run of the node: what the entry carries
+     * @param number the batch number written to the entry; unique within the group for this run of the node
      * @param term the term of the leader that wrote the records
-     * @param since {@link System#nanoTime} of its arrival
+     * @param since the {@link System#nanoTime} at which the batch arrived
      */
     PendingBatch(long number, BatchId id, long term, List<LogRecord> records, long since) {
         this.number = number;
@@ -72,22 +73,22 @@ final class PendingBatch {
         return since;
     }
 
-    /** Takes it out of the queue; false when it was given up meanwhile. */
+    /** Marks the batch as submitted. Returns false if it has been abandoned. */
     boolean submit() {
         return stage.compareAndSet(Stage.QUEUED, Stage.SUBMITTED);
     }
 
-    /** Notes that the engine appends it now; false when it was given up meanwhile, and then it must not be. */
+    /** Marks the batch as appended. Returns false if it has been abandoned, in which case it must not be appended. */
     boolean append() {
         return stage.compareAndSet(Stage.SUBMITTED, Stage.APPENDED);
     }
 
-    /** Settles it as applied; false when something else was told already. */
+    /** Settles the batch as applied. Returns false if a result has already been reported. */
     boolean apply() {
         return stage.getAndSet(Stage.SETTLED) != Stage.SETTLED;
     }
 
-    /** Gives it up; null when something was told already. */
+    /** Abandons the batch and returns the result to report, or null if a result has already been reported. */
     @Nullable
     Verdict giveUp() {
         return switch (stage.getAndSet(Stage.SETTLED)) {

@@ -11,15 +11,18 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica can tell of all replicas of its group: the leader of everybody, a follower of itself. */
+/**
+ * Derives the status of a group's replicas from Ratis. The leader knows the progress of all replicas, whereas a
+ * follower knows only its own progress and the identity of the leader.
+ */
 final class Replicas {
 
-    /** A follower that was silent for longer than this is not called one. */
+    /** A follower that has not responded for longer than this is reported as {@code UNKNOWN}. */
     private static final long SILENT_MILLIS = 5_000;
 
     private Replicas() {}
 
-    /** How a follower stands, as its leader sees it. */
+    /** The status of a follower as seen by its leader. */
     record Follower(String replica, long silentMillis, long matchIndex) {}
 
     static List<Replica> of(Topology.Group group, String self, RaftServer.@Nullable Division division) {
@@ -55,17 +58,17 @@ final class Replicas {
         return new Replica(node, id, Role.UNKNOWN, null, null);
     }
 
-    /** The followers of this leader; none when it does not lead. */
+    /** Returns the followers of this replica, or an empty list if it is not the leader. */
     static List<Follower> followers(RaftServer.Division division) {
         List<ServerRpcProto> answers;
         try {
             answers = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         } catch (IllegalStateException e) {
-            return List.of(); // It is being deposed: the engine checks that the term has not moved on.
+            return List.of(); // The leader is stepping down: Ratis throws if the term has changed.
         }
         long[] matches = Optional.ofNullable(division.getInfo().getFollowerMatchIndices())
                 .orElse(new long[0]);
-        // Both lists are in the order of the leader's senders; of two sizes they are of two moments.
+        // Both lists follow the order of the leader's senders. Their sizes differ if that changed between the reads.
         return IntStream.range(0, Math.min(answers.size(), matches.length))
                 .mapToObj(i -> new Follower(
                         answers.get(i).getId().getId().toStringUtf8(),

@@ -22,12 +22,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Founds the groups of a cluster anew, from a backup of each, when all replicas are lost (rule D4). One node does that,
- * and is their only member: the others join, so that no two of them begin with different backups. The terms go on after
- * those of the backup, and each group has another incarnation.
+ * Restores a cluster's groups from one backup each after all replicas have been lost (rule D4).
  *
- * @param replica the id of this node's replicas: none that was there before
- * @param backups directory with one file for each group
+ * <p>A single node performs the restore and becomes the only member of every group. The other nodes then join it, so no
+ * two nodes can start from different backups. Terms continue after those in the backup, and each group gets a new
+ * incarnation.
+ *
+ * @param replica a new, previously unused id for this node's replicas
+ * @param backups the directory that contains one backup file per group
  */
 record Restoration(Topology topology, String replica, Path backups) {
 
@@ -35,10 +37,10 @@ record Restoration(Topology topology, String replica, Path backups) {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
-     * Writes what the engine finds when it starts.
+     * Writes the Ratis storage of all restored groups.
      *
-     * @param directory of the groups; what a start that was cut off has left there is deleted
-     * @throws StartupRefusedException when a backup is missing or cannot be used
+     * @param directory the target directory; any remains of an interrupted restore are deleted
+     * @throws StartupRefusedException if a backup is missing or unusable
      */
     void write(Path directory) throws IOException {
         checkGroups();
@@ -91,7 +93,7 @@ record Restoration(Topology topology, String replica, Path backups) {
         state.foundAnew(following(before));
         TermIndex at = backup.at();
         Path current = Files.createDirectories(directory.resolve("current"));
-        // A vote for itself in a term that is over: the next one is the first that it may lead.
+        // Record a vote for this replica in the backup's term, so that the first term it can lead is the next one.
         Files.writeString(current.resolve("raft-meta"), "term=" + at.getTerm() + "\nvotedFor=" + replica + "\n");
         Files.write(current.resolve("raft-meta.conf"), membersAt(at).toByteArray());
         Path snapshots = Files.createDirectories(directory.resolve("sm"));
@@ -126,7 +128,7 @@ record Restoration(Topology topology, String replica, Path backups) {
                 .build();
     }
 
-    /** Random, and above the one before, so that ids go on sorting by birth. */
+    /** Creates the FOUNDED record with a random incarnation above the previous one, so that ids still sort by age. */
     private static LogRecord.Founded following(LogRecord.Founded before) {
         long left = -1 - before.incarnation();
         if (left == 0) {

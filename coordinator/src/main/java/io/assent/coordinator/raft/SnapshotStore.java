@@ -27,8 +27,10 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots of one group: a file for each with its MD5 sum beside it, in a directory that holds nothing else, because
- * the engine replaces it whole when it installs a snapshot of the leader.
+ * Stores the snapshots of one group, each as a file with an accompanying MD5 checksum file.
+ *
+ * <p>The snapshot directory must contain nothing else, because Ratis replaces the whole directory when it installs a
+ * snapshot from the leader.
  */
 final class SnapshotStore {
 
@@ -42,28 +44,28 @@ final class SnapshotStore {
         temporary = raftStorage.getStorageDir().getTmpDir();
     }
 
-    /** What the engine sees. */
+    /** Returns the storage object that Ratis uses. */
     StateMachineStorage engineView() {
         return storage;
     }
 
-    /** The newest snapshot, or null. */
+    /** Returns the newest snapshot, or null if there is none. */
     @Nullable
     SingleFileSnapshotInfo latest() {
         return storage.getLatestSnapshot();
     }
 
-    /** The newest snapshot after the directory was replaced, or null. */
+    /** Rescans the directory after Ratis has replaced it, and returns the newest snapshot or null. */
     @Nullable
     SingleFileSnapshotInfo latestInstalled() {
         return storage.loadLatestSnapshot();
     }
 
     /**
-     * Writes a snapshot; when this returns it is on the disk and the log before it may go.
+     * Writes a snapshot durably. Once this method returns, the log up to the snapshot may be purged.
      *
-     * @param state held still by the caller
-     * @param at the last entry that it contains
+     * @param state the state, which must not change during the call
+     * @param at the last entry that the snapshot includes
      */
     void write(GroupState state, TermIndex at) throws IOException {
         Path directory = temporaryDirectory();
@@ -73,7 +75,7 @@ final class SnapshotStore {
         try {
             MD5Hash sum = encode(state, part);
             File file = storage.getSnapshotFile(at.getTerm(), at.getIndex());
-            // The sum comes first: a snapshot without one, after a crash here, would not be trusted.
+            // Write the checksum first: after a crash here, a snapshot without one would not be trusted.
             MD5FileUtil.saveMD5File(file, sum);
             DurableFiles.moveInto(part, file.toPath());
             storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), sum), at));
@@ -82,7 +84,7 @@ final class SnapshotStore {
         }
     }
 
-    /** Writes a snapshot into the directory of a group that is not open; forced is only its content. */
+    /** Writes a snapshot for a group that is not open. Syncs the content, but not the checksum or the directory. */
     static void write(GroupState state, Path file) throws IOException {
         MD5FileUtil.saveMD5File(file.toFile(), encode(state, file));
     }
@@ -97,7 +99,7 @@ final class SnapshotStore {
         return MD5Hash.newInstance(digest.digest());
     }
 
-    /** A snapshot must not be what fills the disk. */
+    /** Requires free space of twice the previous snapshot's size, so that a snapshot does not fill the disk. */
     private void checkRoom(Path directory) throws IOException {
         SingleFileSnapshotInfo last = latest();
         long needed = last == null ? 0 : 2 * last.getFile().getFileSize();
@@ -108,9 +110,9 @@ final class SnapshotStore {
     }
 
     /**
-     * Reads a snapshot.
+     * Reads and verifies a snapshot.
      *
-     * @throws IOException when it does not match its sum, or cannot be read
+     * @throws IOException if the snapshot cannot be read or does not match its checksum
      */
     GroupState read(SingleFileSnapshotInfo snapshot) throws IOException {
         Path file = snapshot.getFile().getPath();
@@ -133,8 +135,8 @@ final class SnapshotStore {
     }
 
     /**
-     * Puts what the engine received of a leader's snapshot on the disk. The engine does not, and it drops the log that
-     * the snapshot replaces as soon as it has moved the files into place.
+     * Syncs the files of a snapshot received from the leader. Ratis does not sync them, yet discards the log that the
+     * snapshot replaces as soon as it has moved them into place.
      */
     void forceReceived() throws IOException {
         DurableFiles.forceTree(temporaryDirectory());

@@ -12,18 +12,21 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the engine take snapshots, beyond those that it takes by itself. */
+/** Triggers snapshots for backups and on a schedule, in addition to those that Ratis takes automatically. */
 final class Snapshots {
 
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
     private static final long TIMEOUT_MILLIS = 60_000;
 
-    /** One that was under way already may be too old, and the next one may replace what was just found. */
+    /**
+     * The attempts per backup. A snapshot that was already in progress may be too old, and a newer one may replace the
+     * file before it is opened.
+     */
     private static final int ATTEMPTS = 4;
 
     private Snapshots() {}
 
-    /** Takes one now and then, so that a restart replays little. */
+    /** Triggers a scheduled snapshot, which keeps the replay after a restart short. A failure is only logged. */
     static void takeInTime(GroupLog group) {
         int number = group.group().number();
         var unused = take(group)
@@ -32,9 +35,9 @@ final class Snapshots {
     }
 
     /**
-     * Takes one that holds at least this entry, which is applied here, and opens it as a backup.
+     * Takes a snapshot that includes at least the given, locally applied entry, and opens it as a backup.
      *
-     * @throws IOException when that was not possible
+     * @throws IOException if no such snapshot could be taken
      */
     static Backup backUp(GroupLog group, long index) throws IOException {
         IOException failure =

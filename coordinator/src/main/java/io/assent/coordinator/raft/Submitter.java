@@ -19,9 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands the batches of one group to the engine, on one thread, because the engine makes its caller wait when its queue
- * is full. A batch is handed over once and never again: what became of it is told by the applied entry, or it is
- * refused, or its fate is unknown.
+ * Submits the batches of one group to Ratis on a dedicated thread, because Ratis blocks the caller when its queue is
+ * full.
+ *
+ * <p>Each batch is submitted at most once. It is then reported as applied, as rejected, or as having an unknown result.
  */
 final class Submitter implements AutoCloseable {
 
@@ -39,16 +40,16 @@ final class Submitter implements AutoCloseable {
     private final Thread thread;
     private volatile boolean closed;
 
-    /** How a request reaches the engine. */
+    /** The connection to Ratis through which entries are submitted. */
     interface Engine {
-        /** Submits an entry; the answer tells failures only. May make the caller wait, but not for a commit. */
+        /** Submits an entry. May block, but not until the commit. The reply is used only to detect failures. */
         CompletableFuture<RaftClientReply> submit(long number, byte[] entry) throws IOException;
 
-        /** Whether batches may be submitted now. */
+        /** Returns whether batches are currently accepted. */
         boolean isOpen();
     }
 
-    /** Hands batches to this engine; {@code verdicts} is told of those that were given up. */
+    /** Creates a submitter that reports abandoned batches to {@code verdicts}. */
     Submitter(
             String name,
             LogEntry.Origin origin,
@@ -65,13 +66,13 @@ final class Submitter implements AutoCloseable {
                 Thread.ofPlatform().name("assent-log-submit-" + name).daemon().unstarted(this::run);
     }
 
-    /** Begins to hand over; {@code crashes} is told when its thread dies, after which nothing would be written. */
+    /** Starts the thread. {@code crashes} is notified if it dies, since nothing would be written after that. */
     void start(Thread.UncaughtExceptionHandler crashes) {
         thread.setUncaughtExceptionHandler(crashes);
         thread.start();
     }
 
-    /** Takes a batch, or refuses it at once. */
+    /** Queues a batch, or rejects it immediately if the submitter is closed or full or the log is not accepting. */
     void append(BatchId id, long term, List<LogRecord> records) {
         PendingBatch batch = new PendingBatch(numbers.incrementAndGet(), id, term, records, System.nanoTime());
         if (closed || pending.size() >= capacity || !engine.isOpen()) {
@@ -84,25 +85,25 @@ final class Submitter implements AutoCloseable {
         }
     }
 
-    /** The batch with this number that is under way, or null. */
+    /** Returns the pending batch with the given number, or null. */
     @Nullable
     PendingBatch underWay(long number) {
         return pending.get(number);
     }
 
-    /** How many batches are under way. */
+    /** Returns the number of pending batches. */
     int size() {
         return pending.size();
     }
 
-    /** The batch that this applied entry carries, if this process waits for it: it is settled now. */
+    /** Settles and returns the batch of an applied entry, or returns null if this process is not waiting for it. */
     @Nullable
     PendingBatch settle(LogEntry entry) {
         PendingBatch batch = entry.origin().equals(origin) ? pending.remove(entry.batch()) : null;
         return batch != null && batch.apply() ? batch : null;
     }
 
-    /** Gives up what has been under way for longer than this. */
+    /** Abandons the batches that have been pending for longer than the given time. */
     void giveUpOlderThan(long nanos) {
         long now = System.nanoTime();
         for (PendingBatch batch : pending.values()) {
@@ -112,7 +113,7 @@ final class Submitter implements AutoCloseable {
         }
     }
 
-    /** Takes no more, and gives up everything that is under way. */
+    /** Stops accepting batches and abandons all pending ones. */
     @Override
     public void close() {
         closed = true;
@@ -150,7 +151,7 @@ final class Submitter implements AutoCloseable {
 
     private byte[] entryOf(PendingBatch batch) throws IOException {
         byte[] entry = new LogEntry(origin, batch.number(), batch.term(), batch.records()).toByteArray();
-        // The engine's leader would step down over an entry that is larger than its buffer.
+        // A Ratis leader steps down if an entry exceeds its buffer.
         if (entry.length > Log.MAX_ENTRY_BYTES) {
             LOG.error(
                     "log={} refused a batch of {} records: {} bytes are more than {}",

@@ -8,15 +8,15 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes replicate which groups, and where this one keeps its data. The same on every node but for {@code self}
- * and {@code dataDir}.
+ * Describes which nodes replicate which groups, and how this node stores and initializes its data. The peers and groups
+ * are the same on every node.
  *
- * @param self id of this node
- * @param dataDir directory of the log and its snapshots; created when it is missing
- * @param peers all nodes, this one included
+ * @param self the id of this node
+ * @param dataDir the directory for the logs and snapshots; created if missing
+ * @param peers all nodes, including this one
  * @param groups all groups of the cluster
- * @param joins whether this node, if it has no data, joins its groups as a new replica instead of founding them
- * @param backups from where this node, if it has no data, founds the groups anew; null when it does not
+ * @param joins whether this node, if it has no data, joins its groups as a new replica instead of creating them
+ * @param backups the directory from which this node restores the groups if it has no data, or null
  */
 public record Topology(
         String self,
@@ -29,13 +29,13 @@ public record Topology(
     /**
      * A node of the cluster.
      *
-     * @param node its id
-     * @param address host and port of its replicated log, as the others reach it; port 0 is any free one, for a node
-     *     that has no others
+     * @param node the node id
+     * @param address the host and port at which other nodes reach its Raft server; a single node may use port 0 to
+     *     select any free port
      */
     public record Peer(String node, String address) {
 
-        /** A replica on this node, as the engine has it. */
+        /** Returns the Ratis peer for a replica on this node. */
         RaftPeer replica(String id) {
             return RaftPeer.newBuilder().setId(id).setAddress(address).build();
         }
@@ -50,10 +50,10 @@ public record Topology(
     }
 
     /**
-     * A group and its replicas.
+     * A group and the nodes that replicate it.
      *
-     * @param number 0 to 65,535
-     * @param nodes ids of the nodes that hold it
+     * @param number the group number, from 0 to 65,535
+     * @param nodes the ids of the nodes that host the group
      */
     public record Group(int number, List<String> nodes) {
         public Group {
@@ -66,22 +66,22 @@ public record Topology(
         groups = List.copyOf(groups);
     }
 
-    /** A node that does not join, and restores nothing. */
+    /** Creates the topology of a node that neither joins nor restores. */
     public Topology(String self, Path dataDir, List<Peer> peers, List<Group> groups) {
         this(self, dataDir, peers, groups, false, null);
     }
 
-    /** This node's own entry. */
+    /** Returns the peer that represents this node. */
     Peer own() {
         return peer(self).orElseThrow();
     }
 
-    /** The entry of a node. */
+    /** Returns the peer with the given node id, if there is one. */
     Optional<Peer> peer(String node) {
         return peers.stream().filter(peer -> peer.node().equals(node)).findFirst();
     }
 
-    /** The groups of which this node holds a replica. */
+    /** Returns the groups that this node hosts. */
     Stream<Group> hosted() {
         return groups.stream().filter(group -> group.nodes().contains(self));
     }

@@ -1,4 +1,4 @@
-/** The replicated log on Apache Ratis: the only package that sees the engine. */
+/** Implements the replicated log on Apache Ratis. No other package depends on Ratis. */
 @NullMarked
 package io.assent.coordinator.raft;
 
