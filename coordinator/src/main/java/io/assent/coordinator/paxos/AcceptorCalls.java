@@ -15,12 +15,14 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What roles ask of acceptors, until it is answered or not asked any more. Each call is on its way once at a time;
- * where an answer changes nothing, or none comes, it is repeated after a pause. Used by the loop only.
+ * Sends the requests of Paxos Commit roles to acceptors and retries them for as long as the role needs them.
+ *
+ * <p>Each call has at most one attempt in flight. If there is no reply, or the role still needs the call after the
+ * reply, it is retried with exponential backoff. Confined to the group's event loop.
  */
 final class AcceptorCalls {
 
-    /** How long a vote that travels directly may take before the leader relays it as well. */
+    /** How long the leader waits for a vote to reach an acceptor directly before relaying it. */
     private static final long PATIENCE_MILLIS = 100;
 
     private static final long SHORTEST_PAUSE_MILLIS = 50;
@@ -30,7 +32,7 @@ final class AcceptorCalls {
     private final AcceptorRegistry registry;
     private final Answered answered;
 
-    /** How often each was repeated. */
+    /** The retry count of each outstanding call. */
     private final Map<Asked, Integer> repeated = new HashMap<>();
 
     private final PriorityQueue<Due> due = new PriorityQueue<>(Comparator.comparingLong(Due::at));
@@ -39,7 +41,7 @@ final class AcceptorCalls {
 
     private record Due(long at, Asked asked) {}
 
-    /** Lets a role hear an answer. */
+    /** Passes an acceptor's reply to the transaction's role. */
     interface Answered {
         void answered(TransactionId id, AcceptorCall call, AcceptorReply reply);
     }
@@ -50,7 +52,7 @@ final class AcceptorCalls {
         this.answered = answered;
     }
 
-    /** Asks what a step asks newly. */
+    /** Starts the calls that a step requests, skipping any that are already outstanding. */
     void ask(TransactionId id, List<ReplicaRequest> fresh) {
         for (ReplicaRequest one : fresh) {
             if (one instanceof AcceptorCall call && repeated.putIfAbsent(new Asked(id, call), 0) == null) {
@@ -84,7 +86,7 @@ final class AcceptorCalls {
         }
     }
 
-    /** Whether its role still asks it; if not, it is forgotten. */
+    /** Returns whether the role still needs the call, and stops tracking the call if it does not. */
     private boolean isAsked(Asked asked) {
         CoordinatorRole role = leader.role(asked.by());
         boolean still = role != null && role.asked().contains(asked.call());
@@ -94,7 +96,7 @@ final class AcceptorCalls {
         return still;
     }
 
-    /** Sends what has waited long enough; returns when the next one has. */
+    /** Sends the calls that are due and returns the time at which the next one is due. */
     long work(long now) {
         while (!due.isEmpty() && due.peek().at() <= now) {
             Asked next = due.remove().asked();

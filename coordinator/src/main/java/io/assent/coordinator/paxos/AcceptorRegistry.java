@@ -25,8 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The acceptors that the log names, for each term its own. A leader has it name those of its term before the first
- * PAXOS_COMMIT transaction is born in it (Q2), and hands over where another one must lead. Used by the loop only.
+ * Manages the list of acceptors that the log records for each term.
+ *
+ * <p>Before the first PAXOS_COMMIT transaction of a term begins, the leader discovers the acceptors and appends their
+ * list to the log (Q2). It transfers leadership if that list is outdated, or if it needs a list that its own acceptor
+ * is not part of. Confined to the group's event loop.
  */
 final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
 
@@ -39,7 +42,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
     private final List<Waiting> waiting = new ArrayList<>();
     private long namingSince;
 
-    /** Acceptors that were needed and are others than this node's own; null when there were none. */
+    /** The last list that was needed but does not include this node's acceptor, or null. */
     private @Nullable AcceptorList foreign;
 
     private record Waiting(Runnable again, CompletableFuture<LeaderAnswer> answer) {}
@@ -53,7 +56,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         return leader.log().state().acceptors();
     }
 
-    /** The acceptors of the term in which it was born, or null when the log names none. */
+    /** Returns the acceptors of the term in which a transaction began, or null if the log records none. */
     @Nullable
     AcceptorList of(TransactionId id) {
         return lists().of(id.birthTerm());
@@ -63,7 +66,10 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         return lists().of(leader.table().term());
     }
 
-    /** This node's own acceptor among these, or null when it is not, or not open: then it has no ballots among them. */
+    /**
+     * Returns this node's entry in a list, or null if its acceptor is not listed or not open. Without an entry, this
+     * node cannot run ballots among those acceptors.
+     */
     @Override
     public AcceptorList.@Nullable Entry own(AcceptorList list) {
         AcceptorId self = acceptors.self();
@@ -74,7 +80,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         return index < 0 ? null : list.acceptors().get(index);
     }
 
-    /** Asks once; who asked hears the answer in the loop, or null when none came. */
+    /** Sends a request once. The callback runs on the event loop with the reply, or with null on failure. */
     @Override
     public void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> answer) {
         hear(acceptors.ask(to, request), answer);
@@ -85,16 +91,19 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                 (found, error) -> leader.execute(() -> answer.accept(error == null ? found : null)));
     }
 
-    // The acceptors of this term
+    // The acceptors of the current term
 
-    /** Whether transactions may be born; if not, keeps who asked until the acceptors are named, and has that done. */
+    /**
+     * Returns whether transactions can begin. If the term has no acceptor list yet, queues the request and starts
+     * discovery. Rejects the request if the queue is full or this node's acceptor is unusable.
+     */
     boolean isReady(Runnable again, CompletableFuture<LeaderAnswer> answer) {
         AcceptorList list = ofThisTerm();
         if (list != null && own(list) != null) {
             return true;
         }
         if (list != null) {
-            // The own storage is not open, or not the one that the group knows.
+            // The local storage is not open, or is not the one that the group has recorded.
             answer.complete(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
         } else if (waiting.size() >= MOST_WAITING) {
             answer.complete(LeaderAnswer.Plain.OVERLOADED);
@@ -105,7 +114,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         return false;
     }
 
-    /** Answers those who waited for the acceptors. */
+    /** Completes all requests that are waiting for the acceptor list with the given response. */
     void tellWaiting(LeaderAnswer why) {
         takeWaiting().forEach(each -> each.answer().complete(why));
     }
@@ -116,7 +125,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         return all;
     }
 
-    /** Lets those go on who waited, once the acceptors are named. */
+    /** Resumes the waiting requests once the acceptor list of this term has been applied. */
     void work() {
         if (!waiting.isEmpty() && ofThisTerm() != null) {
             takeWaiting().forEach(each -> each.again().run());
@@ -149,7 +158,10 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         }
     }
 
-    /** A replica that was an acceptor before stays that one: in another storage its promises are lost (Q1). */
+    /**
+     * Returns the discovered list, keeping the previous acceptor id of each replica that had one. A replica with a
+     * different storage has lost its promises and must not count (Q1).
+     */
     private static AcceptorList asBefore(AcceptorList before, AcceptorList present) {
         Map<String, AcceptorId> known = new HashMap<>();
         before.acceptors().forEach(entry -> known.put(entry.id().replica(), entry.id()));
@@ -183,15 +195,18 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                         .collect(Collectors.toSet()));
     }
 
-    // When another one must lead
+    // Leadership transfer
 
-    /** Now and then names the acceptors of a term that has none, and hands over where others are needed. */
+    /**
+     * Performs the periodic check: records the acceptors if this term has none, and transfers leadership if a different
+     * list or leader is needed.
+     */
     void renew() {
         AcceptorList list = ofThisTerm();
         if (list == null) {
             name();
         } else if (!isOfAll(list)) {
-            // The acceptors of a term are fixed (Q2), and with one of them lost for ever the next loss would stop it.
+            // A term's acceptors are fixed (Q2). With one of them permanently lost, another failure could block it.
             discover(found -> found.filter(present -> !present.equals(list)).ifPresent(present -> {
                 LOG.info("hands over, so that another term has the acceptors {} instead of {}", present, list);
                 leader.log().handOver(any -> true);
@@ -201,8 +216,8 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
     }
 
     /**
-     * A replica that came in the place of a lost one is no acceptor of earlier terms (Q2). Where something of such a
-     * term is to be found out, or sealed, another one must lead that is.
+     * Transfers leadership to a member of an acceptor list that was needed but excludes this node. A replacement
+     * replica is not an acceptor of earlier terms (Q2), so it can neither recover nor seal their transactions.
      */
     private void standAside() {
         AcceptorList list = foreign;

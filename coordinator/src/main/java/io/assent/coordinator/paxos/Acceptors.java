@@ -9,29 +9,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** How a group's leader reaches the acceptors: this node's own one, and those of the other replicas. */
+/** Gives a group's leader access to the local acceptor and to the acceptors of the other replicas. */
 public interface Acceptors {
 
-    /** This node's acceptor of the group; null until its storage is open. */
+    /** Returns the id of this node's acceptor for the group, or null until its storage is open. */
     @Nullable
     AcceptorId self();
 
     /**
-     * The acceptors of all replicas of the group as each of them names itself now, in the order of the layout; empty
-     * when one did not say within its time.
+     * Queries every replica of the group for its current acceptor id. Completes with the list in cluster layout order,
+     * or with an empty result if any replica does not provide its id in time.
      */
     CompletableFuture<Optional<AcceptorList>> discover();
 
     /**
-     * Asks one acceptor once, the own one without the network. Completes exceptionally when no answer came in time (2
-     * s) or too much is waiting; whether it was recorded is not known then.
+     * Sends a request to one acceptor, without retries. The local acceptor is called directly.
+     *
+     * <p>Completes exceptionally if there is no reply within 2 seconds or too many requests are queued. The acceptor
+     * may still have recorded the request.
      */
     CompletableFuture<AcceptorReply> ask(AcceptorList.Entry to, AcceptorRequest request);
 
     /**
-     * Names who alone is told of votes that participants brought to an acceptor directly, here or at another node.
+     * Sets the only listener for votes that participants sent directly to an acceptor on any node.
      *
-     * @param listener told which acceptor has accepted them, durably; on any thread; returns at once
+     * @param listener receives the acceptor and the votes that it has durably accepted; called on any thread and must
+     *     not block
      */
     void listen(BiConsumer<AcceptorId, AcceptorReply.VotesAccepted> listener);
 }

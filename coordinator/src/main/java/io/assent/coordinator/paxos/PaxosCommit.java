@@ -28,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * PAXOS_COMMIT at the leader of one term: it asks acceptors what the roles ask, finds out what became of transactions
- * that earlier leaders left, and seals before the horizon moves.
+ * Implements PAXOS_COMMIT for the leader of one term. Sends the roles' requests to the acceptors, recovers transactions
+ * that earlier leaders left unfinished, and seals a range at the acceptors before the retention horizon passes it.
  */
 public final class PaxosCommit implements CommitProtocol {
 
@@ -37,7 +37,7 @@ public final class PaxosCommit implements CommitProtocol {
     private static final long SEARCH_AGAIN_MILLIS = 10_000;
     private static final long SEAL_PATIENCE_MILLIS = 10_000;
 
-    /** The acceptors before a group was founded anew: their storages are lost, and nothing is asked of them. */
+    /** A placeholder for the acceptors from before a restore. Their storage is lost and they are never contacted. */
     private static final AcceptorList NOBODY =
             new AcceptorList(List.of(new AcceptorList.Entry(new AcceptorId("lost", 1), "")));
 
@@ -48,7 +48,7 @@ public final class PaxosCommit implements CommitProtocol {
     private final ForgetFence fence;
     private long nextSearch;
 
-    /** Begins with a term; from now on it alone hears of votes. */
+    /** Creates the protocol for a new term and registers it as the only listener for votes. */
     public PaxosCommit(LeaderAccess leader, Acceptors acceptors) {
         this.leader = leader;
         this.acceptors = acceptors;
@@ -66,7 +66,7 @@ public final class PaxosCommit implements CommitProtocol {
         registry.tellWaiting(LeaderAnswer.Plain.LEADER_CHANGED);
     }
 
-    // Where a role works
+    // Creating roles
 
     @Override
     public boolean isReady(Runnable again, CompletableFuture<LeaderAnswer> answer) {
@@ -78,7 +78,10 @@ public final class PaxosCommit implements CommitProtocol {
         return PaxosCommitCoordinator.begin(origin, Objects.requireNonNull(place(origin.id())));
     }
 
-    /** Its outcome is learned: it asks no acceptor any more, and may work anywhere, also where a backup names none. */
+    /**
+     * Adopts a transaction whose outcome is already in the log. It needs no acceptors, so any leader can finish it,
+     * even after a restore that left no acceptor list for its term.
+     */
     @Override
     public Step takeOver(OpenTransaction found, Origin origin) {
         AcceptorList list = Objects.requireNonNullElse(registry.of(origin.id()), NOBODY);
@@ -86,7 +89,7 @@ public final class PaxosCommit implements CommitProtocol {
                 found, origin, new Place(list, list.acceptors().getFirst().id()));
     }
 
-    /** By a ballot, if an earlier leader may have left it and the log knows nothing of it (Q4). */
+    /** Recovers a transaction by a ballot if an earlier leader may have begun it and the log has no record (Q4). */
     @Override
     public @Nullable Step recover(Origin origin) {
         TransactionId id = origin.id();
@@ -97,14 +100,14 @@ public final class PaxosCommit implements CommitProtocol {
         return place == null ? null : PaxosCommitCoordinator.recover(origin, place);
     }
 
-    /** Null while acceptors are not known, or this node's own is not among them. */
+    /** Returns a transaction's acceptors and this node's id among them, or null if they are unknown or exclude it. */
     private @Nullable Place place(TransactionId id) {
         AcceptorList list = registry.of(id);
         AcceptorList.Entry own = list == null ? null : registry.own(list);
         return list == null || own == null ? null : new Place(list, own.id());
     }
 
-    // What is asked, and answered
+    // Acceptor requests and replies
 
     @Override
     public void ask(TransactionId id, List<ReplicaRequest> fresh) {
@@ -121,16 +124,19 @@ public final class PaxosCommit implements CommitProtocol {
         }
     }
 
-    /** Votes have reached an acceptor without this leader. */
+    /** Handles votes that a participant sent directly to an acceptor. */
     private void reported(AcceptorId by, AcceptorReply.VotesAccepted votes) {
         TransactionId id = votes.transaction();
         AcceptorRequest brought = new AcceptorRequest.VoteBundle(id, votes.registered(), votes.prepared());
         answered(id, new AcceptorCall(by, brought), votes);
     }
 
-    // What is due
+    // Periodic work
 
-    /** A group that has not run the protocol is not asked. */
+    /**
+     * Runs retries, sealing and the periodic search for unfinished transactions. The search is skipped in a group that
+     * has never used this protocol.
+     */
     @Override
     public long work(long now) {
         registry.work();
@@ -138,7 +144,7 @@ public final class PaxosCommit implements CommitProtocol {
         if (!lists.isEmpty() && now >= nextSearch) {
             nextSearch = now + SEARCH_AGAIN_MILLIS;
             registry.renew();
-            // What acceptors hold of earlier terms and do not know as learned, who leads has to find out (1.3).
+            // The leader must recover transactions of earlier terms that acceptors hold as not yet learned (1.3).
             lists.headMap(leader.table().term()).values().stream()
                     .flatMap(list -> list.acceptors().stream())
                     .distinct()

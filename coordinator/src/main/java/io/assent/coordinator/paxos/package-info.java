@@ -1,7 +1,7 @@
 /**
- * Paxos Commit in a coordinator. Here is the leader's part, which asks acceptors what its transactions' roles want to
- * know; {@code network} brings questions and answers from node to node; {@code storage} keeps on the disk what this
- * node's own acceptor has accepted and promised.
+ * The coordinator's implementation of Paxos Commit. This package contains the leader's side, which sends the requests
+ * of transaction roles to the acceptors. The {@code network} subpackage carries requests and replies between nodes, and
+ * {@code storage} persists the promises and accepted values of the local acceptor.
  */
 @NullMarked
 package io.assent.coordinator.paxos;

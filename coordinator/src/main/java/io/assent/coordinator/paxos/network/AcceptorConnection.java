@@ -12,7 +12,10 @@ import java.util.concurrent.RejectedExecutionException;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** The way to one acceptor of another node, or from one of this node to a leader. Nothing is repeated here. */
+/**
+ * Sends batched requests to one remote acceptor, or vote reports from the local acceptor to a remote leader. Does not
+ * retry.
+ */
 final class AcceptorConnection {
 
     private final int group;
@@ -24,9 +27,9 @@ final class AcceptorConnection {
     private record Call(AcceptorRequest request, JsonNode json, CompletableFuture<AcceptorReply> reply) {}
 
     /**
-     * Where it leads.
+     * Creates a connection.
      *
-     * @param to the acceptor and its node; or the one that reports, and the leader's node
+     * @param to the remote acceptor and its node's URL; for reports, the local acceptor and the leader's URL
      */
     AcceptorConnection(int group, AcceptorList.Entry to, NodeClient client) {
         this.group = group;
@@ -34,7 +37,7 @@ final class AcceptorConnection {
         this.client = client;
     }
 
-    /** Asks it; who stops waiting completes the future, and what is not sent yet is not sent. */
+    /** Sends a request. A caller that stops waiting should complete the future, which discards an unsent request. */
     CompletableFuture<AcceptorReply> ask(AcceptorRequest request) {
         try {
             return offer(AcceptorJson.path(request), request);
@@ -43,7 +46,7 @@ final class AcceptorConnection {
         }
     }
 
-    /** Tells of votes that it has accepted; there is no answer. */
+    /** Reports votes that the local acceptor has accepted. No reply is expected. */
     void report(AcceptorRequest.VoteBundle votes) {
         var unused = offer(AcceptorJson.REPORTS, votes);
     }

@@ -37,8 +37,10 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The JSON in which nodes ask each other's acceptors: how each question is written and read, and each answer, which
- * does not repeat what the question says. Nodes of two versions talk during an upgrade, so that none of it may change.
+ * Encodes and decodes the JSON requests and replies that nodes exchange with each other's acceptors. A reply omits the
+ * fields that its request already contains.
+ *
+ * <p>The format must not change, because nodes of different versions communicate during a rolling upgrade.
  */
 final class AcceptorJson {
 
@@ -49,25 +51,25 @@ final class AcceptorJson {
     static final String UNLEARNED = "/v1/acceptor/unlearned";
     static final String REPORTS = "/v1/acceptor/reports";
 
-    /** Reads answers, to which the next version may add something. */
+    /** Tolerates unknown fields, which a later version may add to replies. */
     static final JsonMapper LENIENT = JsonMapper.shared();
 
     private static final int LONGEST_PAGE = 1_024;
 
-    /** The fields of a {@link ParticipantAddress}. */
+    /** The JSON fields of a {@link ParticipantAddress}. */
     private static final Set<String> ADDRESS = Set.of("participant", "endpoint");
 
-    /** As many as a transaction may ever have, whatever this node is set to. */
+    /** The absolute maximum number of participants in a transaction, regardless of this node's configuration. */
     private static final int MOST_PARTICIPANTS = 1_024;
 
-    /** A text that is longer could not be recorded, and an acceptor that cannot record stops. */
+    /** The maximum endpoint length. A longer string could not be persisted, which would stop the acceptor. */
     private static final int LONGEST_ENDPOINT = 16_384;
 
     /**
-     * Questions of one kind to one acceptor, or votes that it accepted.
+     * A batch of requests of one type for one acceptor, or a batch of votes that the acceptor has accepted.
      *
-     * @param incarnation of the acceptor's storage, 16 hexadecimal digits
-     * @param requests at most 256
+     * @param incarnation the incarnation of the acceptor's storage, as 16 hexadecimal digits
+     * @param requests at most 256 requests
      */
     record Calls(
             @Nullable String acceptor,
@@ -76,17 +78,17 @@ final class AcceptorJson {
 
             @Nullable List<JsonNode> requests) {}
 
-    /** An acceptor's answers, in the order asked. */
+    /** An acceptor's replies, in request order. */
     record Replies(@Nullable List<JsonNode> replies) {}
 
     private AcceptorJson() {}
 
-    // Questions
+    // Requests
 
     /**
-     * Where a question is asked.
+     * Returns the HTTP path for a request.
      *
-     * @throws IllegalArgumentException when only its own replica asks an acceptor so
+     * @throws IllegalArgumentException if the request type may only be sent to the local acceptor
      */
     static String path(AcceptorRequest request) {
         return switch (request) {
@@ -121,10 +123,10 @@ final class AcceptorJson {
     }
 
     /**
-     * What is asked at a path.
+     * Decodes a request received at the given path.
      *
-     * @throws IllegalArgumentException when it cannot be asked of an acceptor
-     * @throws JacksonException when a field is missing, or of another type
+     * @throws IllegalArgumentException if the request is invalid or has an unknown field
+     * @throws JacksonException if a field is missing or has the wrong type
      */
     static AcceptorRequest request(String path, JsonNode json) {
         AcceptorRequest request = switch (path) {
@@ -146,7 +148,7 @@ final class AcceptorJson {
             default ->
                 new VoteBundle(id(json, "transaction"), participants(json), texts(json, "prepared", text -> text));
         };
-        // Who means something that this version does not know must not be half obeyed.
+        // Reject unknown fields, so that a request from a later version is never partially executed.
         boolean known = write(request).propertyNames().containsAll(json.propertyNames())
                 && json.path("participants")
                         .valueStream()
@@ -157,7 +159,7 @@ final class AcceptorJson {
         return request;
     }
 
-    // Answers
+    // Replies
 
     static ObjectNode write(AcceptorReply reply) {
         return switch (reply) {
@@ -178,10 +180,10 @@ final class AcceptorJson {
     }
 
     /**
-     * What is answered.
+     * Decodes the reply to a request.
      *
-     * @throws IllegalArgumentException when it is the answer to something else
-     * @throws JacksonException when a field is missing, or of another type
+     * @throws IllegalArgumentException if the reply does not match the request type
+     * @throws JacksonException if a field is missing or has the wrong type
      */
     static AcceptorReply reply(AcceptorRequest asked, JsonNode json) {
         String type = text(json, "type");
@@ -217,9 +219,9 @@ final class AcceptorJson {
         return new AcceptorReply.Phase1b(asked.transaction(), asked.ballot(), registrar, branches);
     }
 
-    // What they hold
+    // Field values
 
-    /** An object with these fields, each a name and a value; without those that have no value. */
+    /** Builds an object from alternating names and values, omitting fields whose value is null. */
     private static ObjectNode json(@Nullable Object... fields) {
         ObjectNode json = LENIENT.createObjectNode();
         for (int i = 0; i < fields.length; i += 2) {
@@ -260,9 +262,10 @@ final class AcceptorJson {
     }
 
     /**
-     * J.
+     * Validates and converts the participant set (J) of a transaction.
      *
-     * @throws IllegalArgumentException when it is empty, or a participant is twice in it, malformed or without endpoint
+     * @throws IllegalArgumentException if the list is empty or too long, or a participant is duplicated, has a
+     *     malformed id, or has a missing or overlong endpoint
      */
     static Registered participants(@Nullable List<ParticipantAddress> addresses) {
         if (addresses == null || addresses.isEmpty() || addresses.size() > MOST_PARTICIPANTS) {

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
-/** What this node's acceptors show of themselves. */
+/** Publishes the metrics of this node's acceptors. */
 @Component
 final class AcceptorMetrics {
 
@@ -24,7 +24,7 @@ final class AcceptorMetrics {
         this.meters = meters;
     }
 
-    /** Shows how much an acceptor holds. */
+    /** Registers the gauge for the number of transactions that an acceptor holds. */
     void show(int group, AcceptorStore store) {
         Gauge.builder("assent.acceptor.transactions", store, AcceptorStore::transactions)
                 .description("Transactions of which this node's acceptor holds votes or promises")
@@ -33,7 +33,7 @@ final class AcceptorMetrics {
                 .register(meters);
     }
 
-    /** Counts a request when it is answered, and passes the answer on. */
+    /** Counts a request by kind and result when it completes, and returns a future with the same result. */
     CompletableFuture<AcceptorReply> count(AcceptorRequest request, CompletableFuture<AcceptorReply> reply) {
         return reply.whenComplete(
                 (answer, failure) -> requests.computeIfAbsent(List.of(kind(request), result(answer)), this::counter)

@@ -19,7 +19,10 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Tells this node's acceptors what the group's log has learned and forgotten, so that they can let go of it. */
+/**
+ * Runs the periodic maintenance of this node's acceptors. Informs them of the outcomes and the retention horizon in the
+ * group's log, so that they can discard state.
+ */
 @Component
 @EnableScheduling
 final class AcceptorUpkeep {
@@ -30,7 +33,7 @@ final class AcceptorUpkeep {
 
     private final OwnAcceptors acceptors;
 
-    /** What was seen of each group in the round before. */
+    /** The incarnation seen and the horizon last passed to the acceptor, by group. */
     private final Map<Integer, Seen> seen = new ConcurrentHashMap<>();
 
     private record Seen(long incarnation, Horizon told) {}
@@ -39,13 +42,16 @@ final class AcceptorUpkeep {
         this.acceptors = acceptors;
     }
 
-    /** Opens what is not open yet, and ends the process when the log names another acceptor for this replica (Q1). */
+    /**
+     * Opens acceptors that are not open yet. Terminates the process if the log records a different acceptor for this
+     * replica (Q1).
+     */
     @Scheduled(fixedDelay = 1, timeUnit = TimeUnit.SECONDS)
     void watch() {
         acceptors.watch();
     }
 
-    /** Tells what is new, a group after the other. */
+    /** Passes new outcomes and the current horizon to each open acceptor in turn. */
     @Scheduled(fixedDelay = 5, timeUnit = TimeUnit.SECONDS)
     void keepUp() {
         for (OwnAcceptor acceptor : acceptors.all()) {
@@ -70,7 +76,10 @@ final class AcceptorUpkeep {
         return answer.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
     }
 
-    /** What is born meanwhile is left to the next round: a page that is not full is the last one. */
+    /**
+     * Marks the acceptor's transactions as learned if the log has their outcome. Stops at the first partial page,
+     * leaving transactions that arrive meanwhile to the next run.
+     */
     private static void learn(OwnAcceptor acceptor, GroupState state) {
         TransactionId after = null;
         List<TransactionId> held;
@@ -94,9 +103,11 @@ final class AcceptorUpkeep {
     }
 
     /**
-     * What the acceptor forgets it never accepts again, so the horizon must be that of the incarnation: a founding sets
-     * the one after the other, and only what was seen in the round before is surely over it. A group that never had
-     * acceptors is left alone.
+     * Passes the retention horizon to the acceptor, unless the group has never had acceptors.
+     *
+     * <p>An acceptor permanently rejects whatever it has forgotten, so the horizon must belong to the right
+     * incarnation. Initializing a group does not set the two atomically, so the horizon is passed only if the previous
+     * run already saw the same incarnation.
      */
     private void forget(OwnAcceptor acceptor, GroupState state, Horizon horizon) {
         LogRecord.Founded founded = state.founded();

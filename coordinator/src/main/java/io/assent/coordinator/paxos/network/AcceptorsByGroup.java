@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.springframework.stereotype.Component;
 
-/** The acceptors of each hosted group. */
+/** Provides the {@link Acceptors} of each group hosted on this node. */
 @Component
 public final class AcceptorsByGroup {
 
@@ -20,12 +20,12 @@ public final class AcceptorsByGroup {
         }
     }
 
-    /** Those of a group of which this node holds a replica; always the same object. */
+    /** Returns the acceptors of a hosted group. Always returns the same instance for a group. */
     public Acceptors of(int group) {
         return find(group).orElseThrow();
     }
 
-    /** Those of a group, or nothing when this node holds no replica of it. */
+    /** Returns the acceptors of a group, or an empty result if this node does not host it. */
     Optional<GroupAcceptors> find(int group) {
         return Optional.ofNullable(byNumber.get(group));
     }

@@ -10,11 +10,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for one receiver: a few requests are under way at once, and what comes meanwhile leaves with the next one,
- * together with others of its kind. Batches form because the last ones are still under way, never by waiting.
+ * Batches the items for one receiver and limits the number of requests in flight.
  *
- * @param <K> kind; each batch has one
- * @param <T> what is sent
+ * <p>An item is sent immediately if a request slot is free. Otherwise it joins a later request with other items of the
+ * same kind. Batches therefore form only under load, and never through a deliberate delay.
+ *
+ * @param <K> the kind of item; all items in a batch have the same kind
+ * @param <T> the item type
  */
 final class BatchQueue<K, T> {
 
@@ -22,7 +24,7 @@ final class BatchQueue<K, T> {
     private static final int MOST_WAITING = 4_096;
     private static final int MOST_IN_BATCH = 256;
 
-    /** Less than the receiver takes, so that there is room for what stands around the items. */
+    /** The maximum size of a batch's items. Below the receiver's limit, to leave room for the envelope. */
     private static final int MOST_BYTES = 480 * 1024;
 
     private final BiFunction<K, List<T>, CompletionStage<?>> sender;
@@ -35,10 +37,10 @@ final class BatchQueue<K, T> {
     private record Batch<K, T>(K kind, List<T> items) {}
 
     /**
-     * An empty queue.
+     * Creates an empty queue.
      *
-     * @param sender sends a batch; the request is under way until that is completed, in whatever way
-     * @param unwanted whether nobody waits for something any more, so that it need not be sent
+     * @param sender sends a batch; the request is in flight until the returned stage completes, normally or not
+     * @param unwanted tests whether an item is no longer awaited and can be discarded
      */
     BatchQueue(BiFunction<K, List<T>, CompletionStage<?>> sender, Predicate<T> unwanted) {
         this.sender = sender;
@@ -46,9 +48,10 @@ final class BatchQueue<K, T> {
     }
 
     /**
-     * Sends something as soon as there is room for it; false when too much waits, and it is not sent.
+     * Queues an item and sends it as soon as a request slot is free.
      *
-     * @param bytes how long it is in a request
+     * @param bytes the encoded size of the item
+     * @return false if the queue is full and the item was rejected
      */
     boolean offer(K kind, T item, int bytes) {
         boolean taken = add(new Waiting<>(kind, item, bytes));
@@ -74,7 +77,7 @@ final class BatchQueue<K, T> {
         }
     }
 
-    /** The oldest of what waits, and what waits of its kind as far as there is room; null when nothing may be sent. */
+    /** Takes the oldest item and as many of the same kind as fit. Returns null if nothing can be sent now. */
     private synchronized @Nullable Batch<K, T> next() {
         if (underWay >= MOST_UNDER_WAY) {
             return null;

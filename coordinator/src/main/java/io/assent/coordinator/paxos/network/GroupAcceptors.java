@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The acceptors of one group: this node's at hand, the others over the network. */
+/** Implements {@link Acceptors} for one group, calling the local acceptor directly and the others over HTTP. */
 final class GroupAcceptors implements Acceptors {
 
     private final OwnAcceptor own;
@@ -80,14 +80,15 @@ final class GroupAcceptors implements Acceptors {
         listener = newListener;
     }
 
-    /** Tells whoever leads here of votes that an acceptor of the group accepted. */
+    /** Notifies the local leader, if any, of votes that one of the group's acceptors has accepted. */
     void reported(AcceptorId by, AcceptorReply.VotesAccepted votes) {
         listener.accept(by, votes);
     }
 
     /**
-     * Tells whoever leads, as far as this node knows, of votes that were brought to its acceptor: once and as well as
-     * it goes, because a leader that misses one relays it, and is answered that it is accepted.
+     * Reports votes that the local acceptor received directly to the current leader, if one is known. A single
+     * best-effort attempt suffices: a leader that misses the report relays the votes and learns from the reply that
+     * they were accepted.
      */
     void report(AcceptorId by, AcceptorReply.VotesAccepted votes) {
         String leader = own.log().leadership().leader();

@@ -10,21 +10,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wire form of {@code GET /v1/acceptor}: who the acceptors of a node are.
+ * The response body of {@code GET /v1/acceptor}, which identifies a node's acceptors.
  *
- * @param node id of the node
- * @param groups those that it hosts
+ * @param node the node id
+ * @param groups the groups that the node hosts
  */
 record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
 
     /**
-     * The acceptor of one group.
+     * The node's acceptor for one group.
      *
-     * @param group its number
-     * @param replica id of the node's replica among the members of the group; of the node when it is missing
-     * @param incarnation of its storage, 16 hexadecimal digits; null until it is open
-     * @param holders ids of all replicas that are known to have had data of the group
-     * @param known the acceptor that each replica of the group was by the last list in this node's log that names it
+     * @param group the group number
+     * @param replica the member id of the node's replica; defaults to the node id if absent
+     * @param incarnation the incarnation of the storage, as 16 hexadecimal digits, or null until it is open
+     * @param holders the ids of all replicas that are known to have held data of the group
+     * @param known the acceptor id of each replica, from the latest list in the node's log that includes the replica
      */
     record Group(
             @Nullable Integer group,
@@ -33,7 +33,7 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
             @Nullable List<String> holders,
             @Nullable List<Known> known) {}
 
-    /** A replica as the log names it: its id, and the incarnation of its storage, 16 hexadecimal digits. */
+    /** An acceptor as recorded in the log: a replica id and a storage incarnation of 16 hexadecimal digits. */
     record Known(@Nullable String replica, @Nullable String incarnation) {
         static Known of(AcceptorId id) {
             return new Known(id.replica(), id.incarnationText());
@@ -50,14 +50,14 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
         }
     }
 
-    /** Its acceptor of a group, or nothing when it has none open. */
+    /** Returns the node's acceptor for a group, or an empty result if it has none open. */
     Optional<AcceptorId> acceptorOf(int group) {
         return in(group)
                 .findFirst()
                 .flatMap(told -> new Known(told.replica() == null ? node : told.replica(), told.incarnation()).id());
     }
 
-    /** A replica of a group as this node's log names it, or nothing when it does not. */
+    /** Returns the acceptor id that the node's log records for a replica, if any. */
     Optional<AcceptorId> known(int group, String replica) {
         return in(group)
                 .flatMap(told -> stream(told.known()))
@@ -66,7 +66,7 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
                 .findFirst();
     }
 
-    /** Which replicas its log knows to have had data, by group. */
+    /** Returns the replicas that have held data according to the node's log, by group. */
     Map<Integer, List<String>> holders() {
         Map<Integer, List<String>> holders = new HashMap<>();
         stream(groups).forEach(told -> {

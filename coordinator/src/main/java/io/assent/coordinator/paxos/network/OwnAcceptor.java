@@ -17,9 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's acceptor of one group: when its storage is opened and whether it is the one that the group knows (Q1). A
- * storage that exists is opened with the node. A new one is founded only when the group's log is read to its end,
- * because before that nobody here can know that there was one.
+ * Manages the lifecycle of this node's acceptor for one group. Opens its storage and verifies that it is the storage
+ * recorded in the group's log (Q1).
+ *
+ * <p>Existing storage is opened at startup. New storage is created only after the replica has caught up with the log,
+ * because until then it cannot know whether it had storage before.
  */
 final class OwnAcceptor {
 
@@ -40,36 +42,34 @@ final class OwnAcceptor {
         this.metrics = metrics;
     }
 
-    /** Number of its group. */
     int group() {
         return settings.group();
     }
 
-    /** Id of this replica among the members of the group. */
+    /** Returns this replica's member id in the group. */
     String replica() {
         return settings.replica();
     }
 
-    /** The group's log on this node. */
     Log log() {
         return log;
     }
 
-    /** Who it is; null until its storage is open. */
+    /** Returns the acceptor's id, or null until its storage is open. */
     @Nullable
     AcceptorId self() {
         AcceptorStore open = store;
         return open == null ? null : open.self();
     }
 
-    /** Whether a directory of it exists. */
+    /** Returns whether the acceptor's storage has been created. */
     boolean isFounded() {
         return AcceptorStore.isFounded(settings);
     }
 
     /**
-     * The acceptor that each replica of the group was, by the last list in the log that names the replica; empty as
-     * long as no transaction of PAXOS_COMMIT was ever begun.
+     * Returns the acceptor id of each replica, taken from the latest list in the log that includes the replica. The
+     * result is empty if the group has never used PAXOS_COMMIT.
      */
     SortedMap<String, AcceptorId> known() {
         SortedMap<String, AcceptorId> last = new TreeMap<>();
@@ -80,9 +80,9 @@ final class OwnAcceptor {
     }
 
     /**
-     * Refuses to go on without the storage.
+     * Fails startup because the acceptor's storage has been lost.
      *
-     * @param lost this replica as others know it: nobody here has a storage of it
+     * @param lost the acceptor id that other nodes have recorded for this replica, for which no local storage exists
      * @throws StartupRefusedException always
      */
     synchronized void refuse(AcceptorId lost) {
@@ -90,9 +90,9 @@ final class OwnAcceptor {
     }
 
     /**
-     * Opens the storage as the node starts, if there is one.
+     * Opens the storage at startup if it exists, or if the log says that it should.
      *
-     * @throws StartupRefusedException when it must not be used, and the group has transactions of PAXOS_COMMIT
+     * @throws StartupRefusedException if the storage is missing or unusable and the group has used PAXOS_COMMIT
      */
     synchronized void start() {
         if (isFounded() || known().containsKey(settings.replica())) {
@@ -101,8 +101,8 @@ final class OwnAcceptor {
     }
 
     /**
-     * Opens what is not open, when it is time, and looks whether the group knows this replica as another acceptor by
-     * now: then the process ends.
+     * Opens the storage once that is safe, or checks the open storage against the log. Terminates the process if the
+     * group has recorded a different acceptor for this replica, or if required storage cannot be opened.
      */
     synchronized void watch() {
         try {
@@ -122,7 +122,10 @@ final class OwnAcceptor {
         open(known.get(settings.replica()), !known.isEmpty());
     }
 
-    /** A group that never had acceptors does not need this one, so its node does without what cannot be opened. */
+    /**
+     * Opens the storage. A failure is fatal only if {@code needed} is true: a group that has never had acceptors can
+     * run without this one.
+     */
     private void open(@Nullable AcceptorId known, boolean needed) {
         if (closed) {
             return;
@@ -148,9 +151,10 @@ final class OwnAcceptor {
     }
 
     /**
-     * Asks it.
+     * Submits a request to the acceptor.
      *
-     * @return fails with {@link NotOpenException} before the storage is open, else as {@link AcceptorStore#submit}
+     * @return a future that fails with {@link NotOpenException} if the storage is not open, and otherwise behaves as
+     *     described for {@link AcceptorStore#submit}
      */
     CompletableFuture<AcceptorReply> submit(AcceptorId addressed, AcceptorRequest request) {
         AcceptorStore open = store;
@@ -160,13 +164,13 @@ final class OwnAcceptor {
         return metrics.count(request, reply);
     }
 
-    /** Asks it on behalf of this replica itself. */
+    /** Submits a request on behalf of the local replica. */
     CompletableFuture<AcceptorReply> submit(AcceptorRequest request) {
         AcceptorId self = self();
         return self == null ? CompletableFuture.failedFuture(new NotOpenException(group())) : submit(self, request);
     }
 
-    /** Releases the storage; what waits is answered. */
+    /** Closes the storage after serving the queued requests. */
     synchronized void close() {
         closed = true;
         AcceptorStore open = store;
@@ -176,7 +180,7 @@ final class OwnAcceptor {
         }
     }
 
-    /** The storage is not open yet. Nothing was done. */
+    /** Signals that the storage is not open yet. The request had no effect. */
     static final class NotOpenException extends RuntimeException {
         NotOpenException(int group) {
             super("The acceptor of group " + group + " is not open on this node yet", null, false, false);

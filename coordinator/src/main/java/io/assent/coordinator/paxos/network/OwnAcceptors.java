@@ -21,8 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /**
- * This node's acceptors, one for each hosted group. Looked for before the logs start, started after them, and closed
- * before them.
+ * Manages this node's acceptors, one per hosted group.
+ *
+ * <p>The check for lost storage runs before the logs start. The acceptors are started after the logs and closed before
+ * them.
  */
 @Component
 public final class OwnAcceptors implements AutoCloseable {
@@ -49,23 +51,25 @@ public final class OwnAcceptors implements AutoCloseable {
         }
     }
 
-    /** All of them, by group. */
+    /** Returns all acceptors, ordered by group number. */
     Collection<OwnAcceptor> all() {
         return Collections.unmodifiableCollection(byGroup.values());
     }
 
-    /** The one of this group, or null when this node holds no replica of it. */
+    /** Returns the acceptor of a group, or null if this node does not host it. */
     @Nullable
     OwnAcceptor of(int group) {
         return byGroup.get(group);
     }
 
     /**
-     * Where there is no storage, asks the other replicas whether they know of one, briefly; whoever answers counts. To
-     * be called before the logs start: a node that has lost everything would vote in its groups and acknowledge entries
-     * before it knew.
+     * Detects lost storage by asking the other replicas whether they have recorded an acceptor for which this node has
+     * none. Uses a short timeout and ignores nodes that do not respond.
      *
-     * @throws StartupRefusedException when one is lost
+     * <p>Must be called before the logs start. Otherwise a node that has lost all its data would vote and acknowledge
+     * entries before detecting the loss.
+     *
+     * @throws StartupRefusedException if an acceptor's storage has been lost
      */
     public void refuseWhatIsLost() {
         Map<String, CompletableFuture<Optional<IdentityForm>>> told = new HashMap<>();
@@ -86,16 +90,16 @@ public final class OwnAcceptors implements AutoCloseable {
     }
 
     /**
-     * Opens the storages that there are.
+     * Opens the existing storage of each acceptor.
      *
-     * @throws StartupRefusedException when one is lost, or must not be used
+     * @throws StartupRefusedException if required storage is lost or unusable
      */
     public void start() {
         byGroup.values().forEach(OwnAcceptor::start);
         started = true;
     }
 
-    /** Looks after all of them, once they are started: opens what is not open yet, and checks what is. */
+    /** Opens or checks the storage of each acceptor. Does nothing before {@link #start}. */
     void watch() {
         if (started) {
             byGroup.values().forEach(OwnAcceptor::watch);

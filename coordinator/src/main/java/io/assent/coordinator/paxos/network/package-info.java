@@ -1,4 +1,4 @@
-/** The acceptors of Paxos Commit on the network: how this node's are asked, and how it asks those of other nodes. */
+/** The network layer of Paxos Commit: serves this node's acceptors and calls the acceptors of other nodes. */
 @NullMarked
 package io.assent.coordinator.paxos.network;
 

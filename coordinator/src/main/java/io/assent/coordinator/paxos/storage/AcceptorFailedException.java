@@ -3,8 +3,8 @@ package io.assent.coordinator.paxos.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acceptor stopped before it could answer. Whether it recorded the request is not known until its storage is opened
- * again; the sender may ask again then, because every request may be repeated.
+ * Signals that the acceptor stopped before it could reply. Whether the request was persisted is unknown until the
+ * storage is reopened. All requests are idempotent, so the sender may retry then.
  */
 public final class AcceptorFailedException extends RuntimeException {
 

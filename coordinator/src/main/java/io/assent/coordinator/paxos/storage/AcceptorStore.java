@@ -27,15 +27,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A durable acceptor. Requests of any number of callers are judged in turn by one thread; the records of all that wait
- * are written as one frame and forced once, and only then are the futures completed, so no reply leaves before what it
- * says is on the disk, nor before anything that was recorded earlier.
+ * A Paxos acceptor that persists its state before it replies.
  *
- * <p>Fail-stop: when a write, an fsync or the room on the disk fails, nothing is answered any more, now or later; the
- * handler is told once, and the process should end. A new process opens what is on the disk.
+ * <p>A single writer thread processes the requests of all callers in order. It writes the records of the queued
+ * requests as one frame, syncs once, and only then completes the futures. No reply is therefore sent before its own
+ * record and all earlier records are on disk.
  *
- * <p>What is below the horizon and LEARNED goes from memory at once and from the disk segment by segment, when everything
- * in the oldest segment is below the horizon; what is still held of it is written anew before.
+ * <p>The store is fail-stop. If a write or an fsync fails, or disk space runs low, all pending and future requests fail
+ * and the failure handler is called once. The process should then exit; a new process recovers from the disk.
+ *
+ * <p>Learned transactions below the retention horizon are removed from memory immediately. Disk space is reclaimed by
+ * deleting the oldest segment once all its transactions are below the horizon. Any state in it that is still needed is
+ * appended again first.
  */
 public final class AcceptorStore implements AutoCloseable {
 
@@ -55,14 +58,14 @@ public final class AcceptorStore implements AutoCloseable {
     private final BlockingQueue<Waiting> waiting;
     private final Thread writer;
 
-    /** The last birth in each segment, by segment and incarnation; the writer's own. */
+    /** The highest transaction id in each segment, by segment and group incarnation. Confined to the writer thread. */
     private final Map<Integer, Map<Long, TransactionId>> lastBirths = new TreeMap<>();
 
     private @Nullable Long passedIncarnation;
     private long uncheckedBytes;
     private volatile int transactions;
     private volatile boolean closing;
-    /** Why nobody takes what waits any more, or null while somebody does. */
+    /** The exception with which requests fail once the writer has stopped, or null while it is running. */
     private volatile @Nullable RuntimeException stopped;
 
     private record Waiting(AcceptorId addressed, AcceptorRequest request, CompletableFuture<AcceptorReply> future) {}
@@ -92,12 +95,12 @@ public final class AcceptorStore implements AutoCloseable {
     }
 
     /**
-     * Opens the storage, or founds it, and starts to serve.
+     * Opens or creates the storage and starts serving requests.
      *
-     * @param known this replica as acceptor, as the group's log (the records ACCEPTORS) names it; null when no record
-     *     does. With it a storage that is missing, wiped or another one is refused (Q1)
-     * @param onFailure told once, on the writer's thread, when the acceptor stops by itself: a sentence and its cause
-     * @throws StartupRefusedException when the storage must not be used; its action tells an operator what to do
+     * @param known this replica's acceptor id according to the ACCEPTORS records in the group's log, or null if there
+     *     is none. If given, storage that is missing, wiped or has a different id is rejected (Q1)
+     * @param onFailure called once, on the writer thread, with a message and the cause if the acceptor fails
+     * @throws StartupRefusedException if the storage must not be used; its action tells the operator what to do
      */
     public static AcceptorStore open(
             AcceptorStoreSettings settings, @Nullable AcceptorId known, BiConsumer<String, Throwable> onFailure) {
@@ -137,38 +140,39 @@ public final class AcceptorStore implements AutoCloseable {
         }
     }
 
-    /** Whether there is a storage already, so that opening does not found one. */
+    /** Returns whether the storage already exists, so that opening it would not create a new one. */
     public static boolean isFounded(AcceptorStoreSettings settings) {
         return StorageDirectory.isFounded(settings.directory());
     }
 
     /**
-     * Compares the storage with what the group's log names by now.
+     * Verifies the storage against the acceptor id currently recorded in the group's log.
      *
-     * @param known this replica as acceptor, or null when no record names it
-     * @throws StartupRefusedException when it is another one (Q1): it must not be used any more
+     * @param known this replica's recorded acceptor id, or null if there is none
+     * @throws StartupRefusedException if the ids differ (Q1), in which case the storage must no longer be used
      */
     public void check(@Nullable AcceptorId known) {
         directory.check(known);
     }
 
-    /** How many transactions it holds; of its last turn, any thread. */
+    /** Returns the number of transactions held as of the last write. May be called on any thread. */
     public int transactions() {
         return transactions;
     }
 
-    /** Who it is: what the group's log and PREPARE must name. */
+    /** Returns the acceptor's id, by which the group's log and PREPARE messages must refer to it. */
     public AcceptorId self() {
         return acceptor.self();
     }
 
     /**
-     * Asks the acceptor. Any thread; returns at once.
+     * Submits a request without blocking. May be called on any thread.
      *
-     * @param addressed whom the sender means
-     * @return the reply, when everything it says is on the disk; callbacks run on the writer's thread and must not wait.
-     *     Fails with {@link RejectedExecutionException} when too many wait: nothing was done; with
-     *     {@link AcceptorFailedException} when the acceptor stopped: it may have been done
+     * @param addressed the acceptor that the sender intends to reach
+     * @return a future that completes once the state behind the reply is on disk. Callbacks run on the writer thread
+     *     and must not block. Fails with {@link RejectedExecutionException} if the queue is full or the store is
+     *     closed, in which case the request had no effect, or with {@link AcceptorFailedException} if the acceptor has
+     *     failed, in which case it may have been persisted
      */
     public CompletableFuture<AcceptorReply> submit(AcceptorId addressed, AcceptorRequest request) {
         CompletableFuture<AcceptorReply> future = new CompletableFuture<>();
@@ -186,7 +190,7 @@ public final class AcceptorStore implements AutoCloseable {
         return new RejectedExecutionException("The acceptor is closed");
     }
 
-    /** Asks on behalf of this replica itself. */
+    /** Submits a request on behalf of the local replica. */
     public CompletableFuture<AcceptorReply> submit(AcceptorRequest request) {
         return submit(self(), request);
     }
@@ -214,7 +218,7 @@ public final class AcceptorStore implements AutoCloseable {
         }
     }
 
-    /** Judges all that wait, writes what they leave as one frame, then answers. */
+    /** Processes a batch of requests, persists their records as one frame, and then completes their futures. */
     private void serve(List<Waiting> turn) throws IOException {
         List<AcceptorRecord> records = new ArrayList<>();
         List<Answered> answers = new ArrayList<>(turn.size());
@@ -260,7 +264,7 @@ public final class AcceptorStore implements AutoCloseable {
         }
     }
 
-    /** Ends a full segment, and deletes old ones of which everything is forgotten. */
+    /** Rolls the newest segment if it is full, and deletes old segments that the horizon has passed. */
     private void tidy() throws IOException {
         if (log.size() >= settings.segmentBytes()) {
             checkRoom(settings, files);
@@ -273,7 +277,10 @@ public final class AcceptorStore implements AutoCloseable {
         }
     }
 
-    /** Incarnations of the group other than the one that goes on forgetting end nothing: what is held of them is kept. */
+    /**
+     * Returns whether the horizon has passed a segment. Only the incarnation whose horizon last advanced is considered.
+     * State of other incarnations does not keep a segment alive, because it is copied forward.
+     */
     private boolean hasPassed(int segment) {
         Long incarnation = passedIncarnation;
         if (incarnation == null) {
@@ -327,7 +334,7 @@ public final class AcceptorStore implements AutoCloseable {
         }
     }
 
-    /** Answers what waits, then releases the directory. Idempotent. */
+    /** Serves the queued requests and then releases the directory. Idempotent. */
     @Override
     public void close() {
         closing = true;

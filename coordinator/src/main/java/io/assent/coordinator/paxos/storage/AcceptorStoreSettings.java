@@ -3,14 +3,14 @@ package io.assent.coordinator.paxos.storage;
 import java.nio.file.Path;
 
 /**
- * Where an acceptor keeps its records, and its limits.
+ * The location and limits of an acceptor's storage.
  *
- * @param directory its own, one for each group and node
- * @param replica id of the replica
- * @param group number of the group
- * @param segmentBytes a file of records is ended when it is at least this long; what is forgotten goes file by file
- * @param mostWaiting how many requests may wait; more are refused at once
- * @param leastFreeBytes with less room on the disk the acceptor stops, before a write fails half way
+ * @param directory a directory used only by this acceptor; one per group and node
+ * @param replica the replica id
+ * @param group the group number
+ * @param segmentBytes the size at which a new segment file is started; space is reclaimed in whole segments
+ * @param mostWaiting the capacity of the request queue; further requests are rejected immediately
+ * @param leastFreeBytes the free disk space below which the acceptor stops, before a write can fail partway
  */
 public record AcceptorStoreSettings(
         Path directory, String replica, int group, int segmentBytes, int mostWaiting, long leastFreeBytes) {
@@ -24,7 +24,7 @@ public record AcceptorStoreSettings(
         }
     }
 
-    /** The usual limits. */
+    /** Returns settings with the default limits. */
     public static AcceptorStoreSettings of(Path directory, String replica, int group) {
         return new AcceptorStoreSettings(directory, replica, group, 16 * MB, 16_384, 64L * MB);
     }

@@ -7,15 +7,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The form of a segment: frames one after another, each {@code magic32 | length32 | sequence64 | crc32 | payload}. A frame
- * is what one fsync covers: the records of many callers together, so a write that a loss of power has torn, in whatever
- * order its pages reached the disk, is one bad frame with nothing behind it. Frames are numbered without gaps over all
- * segments. The CRC32C covers length, sequence and payload, and begins with the storage's incarnation, so that bytes of
- * another storage are never valid here.
+ * Encodes and scans the frames of a segment file. A segment is a sequence of frames with the layout
+ * {@code magic32 | length32 | sequence64 | crc32 | payload}.
+ *
+ * <p>A frame holds all records covered by one fsync. A write torn by a power failure therefore leaves one invalid frame
+ * with nothing after it, regardless of the order in which its pages reached the disk.
+ *
+ * <p>Frames are numbered without gaps across segments. The CRC32C covers the length, sequence number and payload. It is
+ * seeded with the storage's incarnation, so that frames from another storage do not validate.
  */
 final class Frames {
 
-    /** Bytes before the payload. */
+    /** The size of the frame header in bytes. */
     static final int HEADER = 20;
 
     private static final int MAGIC = 0x4146_524d;
@@ -27,15 +30,15 @@ final class Frames {
     }
 
     /**
-     * What a segment holds.
+     * The result of scanning a segment.
      *
-     * @param payloads of the frames, in order
-     * @param end where the last good frame ends
-     * @param goodFollows whether beyond the end, after something bad, there is a good frame again
+     * @param payloads the payloads of the leading valid frames, in order
+     * @param end the offset at which the last of those frames ends
+     * @param goodFollows whether another valid frame follows the invalid data at that offset
      */
     record Scan(List<byte[]> payloads, int end, boolean goodFollows) {}
 
-    /** The bytes of a frame. */
+    /** Encodes a frame. */
     ByteBuffer frame(long sequence, byte[] payload) {
         ByteBuffer frame = ByteBuffer.allocate(HEADER + payload.length);
         frame.putInt(MAGIC).putInt(payload.length).putLong(sequence).putInt(0).put(payload);
@@ -43,7 +46,7 @@ final class Frames {
         return frame.flip();
     }
 
-    /** Reads a segment whose first frame must have this number. */
+    /** Scans a segment whose first frame must have the given sequence number. */
     Scan scan(byte[] bytes, long firstSequence) {
         ByteBuffer segment = ByteBuffer.wrap(bytes);
         List<byte[]> payloads = new ArrayList<>();
@@ -69,7 +72,7 @@ final class Frames {
         return payload;
     }
 
-    /** A later number is enough: the frame between is lost, whatever it was. */
+    /** Searches for a valid frame with this or a later sequence number, which proves that a frame has been lost. */
     private boolean goodFollows(ByteBuffer segment, int from, long sequence) {
         for (int at = from; at <= segment.limit() - HEADER; at++) {
             if (segment.getInt(at) == MAGIC && segment.getLong(at + 8) >= sequence && lengthOfGood(segment, at) >= 0) {
@@ -79,7 +82,7 @@ final class Frames {
         return false;
     }
 
-    /** The length of the payload of the frame at a position, or -1 when there is no good one. */
+    /** Returns the payload length of the frame at an offset, or -1 if there is no valid frame. */
     private int lengthOfGood(ByteBuffer segment, int at) {
         int rest = segment.limit() - at - HEADER;
         if (rest < 0 || segment.getInt(at) != MAGIC) {

@@ -17,9 +17,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of an acceptor in segments, of which only the newest is written and only the oldest is deleted. What
- * {@link #append} returned from is on the disk. After an exception of any method nothing may be written any more: what an
- * fsync that failed has left is not known. Not for several threads.
+ * An append-only log of acceptor records, split into segment files. Only the newest segment is written, and only the
+ * oldest is deleted. Records are durable when {@link #append} returns.
+ *
+ * <p>After any method has thrown, the log must not be written again, because the state of a file is unknown after a
+ * failed fsync. Not thread-safe.
  */
 final class SegmentLog implements AutoCloseable {
 
@@ -39,10 +41,10 @@ final class SegmentLog implements AutoCloseable {
     }
 
     /**
-     * Reads all segments, and cuts off what is torn at the end, if nobody was answered for it.
+     * Opens the log and replays all segments. Truncates a torn tail, provided that no reply was based on it.
      *
-     * @param to takes each record with the number of its segment
-     * @throws StartupRefusedException when something is damaged that was answered for
+     * @param to receives each record with its segment number
+     * @throws StartupRefusedException if records on which replies were based are damaged
      */
     static SegmentLog open(StorageDirectory directory, StorageFiles files, BiConsumer<Integer, AcceptorRecord> to) {
         try {
@@ -63,7 +65,7 @@ final class SegmentLog implements AutoCloseable {
         for (int number = directory.oldest(); number <= directory.newest(); number++) {
             byte[] bytes = Files.readAllBytes(directory.segment(number));
             if (number == directory.oldest() && number > 1) {
-                // The segments before it are gone: its first frame says how many frames they had.
+                // Earlier segments have been deleted, so take the sequence number from this one's first frame.
                 sequence = sequenceOfFirst(bytes) - 1;
             }
             Frames.Scan scan = frames.scan(bytes, sequence + 1);
@@ -88,7 +90,7 @@ final class SegmentLog implements AutoCloseable {
         FileChannel newest = files.open(directory.segment(directory.newest()), StandardOpenOption.WRITE);
         channel = newest;
         newest.truncate(size);
-        // What was written before a crash but not forced is part of the state now, and answers will rely on it.
+        // Records written but not synced before a crash are now part of the state, and replies will rely on them.
         newest.force(true);
         watermark.set(sequence);
     }
@@ -118,7 +120,7 @@ final class SegmentLog implements AutoCloseable {
                         + " and start the node with assent.cluster.join: it comes back as a new replica.");
     }
 
-    /** Puts records into the newest segment, as one frame; they are on the disk when this returns. */
+    /** Appends records to the newest segment as one frame and syncs them to disk. */
     void append(List<AcceptorRecord> records) throws IOException {
         FileChannel newest = channel();
         size += write(newest, size, records);
@@ -136,7 +138,7 @@ final class SegmentLog implements AutoCloseable {
         return length;
     }
 
-    /** Begins a new segment with these records. */
+    /** Starts a new segment whose first frame holds the given records. */
     void roll(List<AcceptorRecord> first) throws IOException {
         int next = directory.newest() + 1;
         Path file = directory.segment(next);
@@ -157,7 +159,7 @@ final class SegmentLog implements AutoCloseable {
         return Objects.requireNonNull(channel, "The acceptor's log is not open");
     }
 
-    /** The records of the oldest segment. */
+    /** Reads the records of the oldest segment. */
     List<AcceptorRecord> readOldest() throws IOException {
         byte[] bytes = Files.readAllBytes(directory.segment(directory.oldest()));
         Frames.Scan scan = frames.scan(bytes, sequenceOfFirst(bytes));
@@ -170,7 +172,7 @@ final class SegmentLog implements AutoCloseable {
                 .toList();
     }
 
-    /** Deletes the oldest segment; whatever in it still matters must have been appended anew. */
+    /** Deletes the oldest segment. The caller must first append again any state from it that is still needed. */
     void dropOldest() throws IOException {
         int oldest = directory.oldest();
         directory.set(oldest + 1, directory.newest());
@@ -185,7 +187,7 @@ final class SegmentLog implements AutoCloseable {
         return directory.newest();
     }
 
-    /** Bytes in the newest segment. */
+    /** Returns the size of the newest segment in bytes. */
     long size() {
         return size;
     }

@@ -17,9 +17,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of an acceptor, held by one process at a time. A small file says whose it is, which incarnation of the
- * storage it is (Q1), and which segments there must be; it is the last thing that is written when the directory is
- * founded. Not for several threads.
+ * Locks and validates the directory of an acceptor.
+ *
+ * <p>A metadata file records the owning replica and group, the storage's incarnation (Q1), and the range of segments
+ * that must exist. It is written last when the directory is initialized. Not thread-safe.
  */
 final class StorageDirectory implements AutoCloseable {
 
@@ -44,11 +45,11 @@ final class StorageDirectory implements AutoCloseable {
     }
 
     /**
-     * Takes the directory, and founds it when it is empty and nobody knows this replica as an acceptor.
+     * Locks and opens the directory. Initializes it if it is empty and the log records no acceptor for this replica.
      *
-     * @param known this replica as the group's log names it, or null when it does not
-     * @param incarnations random numbers for a new storage
-     * @throws StartupRefusedException when it is another's, or something is gone from it
+     * @param known this replica's acceptor id according to the group's log, or null if there is none
+     * @param incarnations supplies a random incarnation for new storage
+     * @throws StartupRefusedException if the directory belongs to another acceptor, or files are missing
      */
     static StorageDirectory open(
             AcceptorStoreSettings settings, StorageFiles files, @Nullable AcceptorId known, LongSupplier incarnations) {
@@ -133,12 +134,12 @@ final class StorageDirectory implements AutoCloseable {
         return directory;
     }
 
-    /** Whether a directory was founded before: it says whose it is. */
+    /** Returns whether the directory has been initialized, that is, whether its metadata file exists. */
     static boolean isFounded(Path root) {
         return Files.exists(root.resolve(FILE));
     }
 
-    /** Refuses the directory when this replica is known as another acceptor (Q1). */
+    /** Rejects the directory if the log records a different acceptor id for this replica (Q1). */
     void check(@Nullable AcceptorId known) {
         if (known != null && !known.equals(self)) {
             throw new StartupRefusedException(
@@ -148,7 +149,7 @@ final class StorageDirectory implements AutoCloseable {
         }
     }
 
-    /** All that must be there is; what a crash left over goes. */
+    /** Verifies that all required segments exist, and deletes those left over from a crash. */
     private void checkSegments() throws IOException {
         NavigableMap<Integer, Path> present = numbered(root);
         for (int number = oldest; number <= newest; number++) {
@@ -165,7 +166,7 @@ final class StorageDirectory implements AutoCloseable {
                     JOIN_ANEW);
         }
         for (var entry : present.entrySet()) {
-            // Below: deleted already, but for a crash. Above: begun, but nothing in it was answered for.
+            // Below the range: an interrupted deletion. Above it: a new segment on which no reply was based.
             if (entry.getKey() < oldest || entry.getKey() > newest) {
                 Files.delete(entry.getValue());
             }
@@ -185,7 +186,7 @@ final class StorageDirectory implements AutoCloseable {
         return segments;
     }
 
-    /** Whose it is. */
+    /** Returns the id of the acceptor that owns the directory. */
     AcceptorId self() {
         return self;
     }
@@ -206,7 +207,7 @@ final class StorageDirectory implements AutoCloseable {
         return root.resolve("watermark");
     }
 
-    /** From now on these segments must be there; on the disk when this returns. */
+    /** Durably records the range of segments that must exist. */
     void set(int newOldest, int newNewest) throws IOException {
         DurableFiles.write(
                 root.resolve(FILE),

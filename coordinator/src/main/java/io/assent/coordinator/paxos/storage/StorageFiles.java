@@ -6,15 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 
-/** The file system below an acceptor; tests put a failing one in its place. */
+/** The file system operations of an acceptor's storage. Tests override them to inject failures. */
 class StorageFiles {
 
-    /** Opens a file for records. */
+    /** Opens a segment or watermark file. */
     FileChannel open(Path file, OpenOption... options) throws IOException {
         return FileChannel.open(file, options);
     }
 
-    /** How much room is left. */
+    /** Returns the usable space of the directory's file system in bytes. */
     long free(Path directory) throws IOException {
         return Files.getFileStore(directory).getUsableSpace();
     }

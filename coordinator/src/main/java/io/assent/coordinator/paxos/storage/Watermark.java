@@ -9,10 +9,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * The number of the last frame that was answered for, beside the segments: a tail that ends below it was not torn, it was
- * lost. Written after every fsync of a segment and not forced itself, so that it costs a microsecond; after a loss of
- * power it may be old, and then shows less, but it is never ahead of what is on the disk. Two places in turn, on two
- * pages: one of them is always whole.
+ * Stores the sequence number of the last synced frame in a file next to the segments. If the log ends below this
+ * number, its tail was lost rather than torn, and replies may have been based on it.
+ *
+ * <p>The watermark is written after every fsync of a segment but is not synced itself, so it costs about a microsecond.
+ * After a power failure it may lag behind the log, but it is never ahead. Writes alternate between two slots on
+ * separate pages, so that one slot is always intact.
  */
 final class Watermark implements AutoCloseable {
 
@@ -28,7 +30,7 @@ final class Watermark implements AutoCloseable {
         this.sequence = sequence;
     }
 
-    /** Begins with no frame. */
+    /** Creates the watermark file of an empty log. */
     static Watermark create(Path file, StorageFiles files) throws IOException {
         Watermark watermark = new Watermark(
                 files.open(
@@ -44,9 +46,9 @@ final class Watermark implements AutoCloseable {
     }
 
     /**
-     * Reads it.
+     * Opens an existing watermark file.
      *
-     * @throws IOException when neither place can be read
+     * @throws IOException if neither slot is valid
      */
     static Watermark open(Path file, StorageFiles files) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
@@ -68,7 +70,7 @@ final class Watermark implements AutoCloseable {
         return sequence;
     }
 
-    /** Every frame until this one is on the disk. */
+    /** Records that all frames up to and including the given one are on disk. */
     void set(long newSequence) throws IOException {
         write(newSequence, newSequence % 2 == 0 ? 0 : PLACE);
         sequence = newSequence;

@@ -1,4 +1,4 @@
-/** The acceptor of Paxos Commit on this node: its own durable log, apart from the groups' logs. */
+/** The durable storage of this node's Paxos Commit acceptors, which is separate from the groups' Raft logs. */
 @NullMarked
 package io.assent.coordinator.paxos.storage;
 
