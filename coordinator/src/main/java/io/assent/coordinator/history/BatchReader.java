@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what {@link BatchWriter} has written. */
+/** Decodes a batch of finished transactions that {@link BatchWriter} encoded. */
 final class BatchReader {
 
     private final ByteBuffer bytes;
@@ -29,9 +29,9 @@ final class BatchReader {
     }
 
     /**
-     * The transactions of a batch, in the order in which they were written.
+     * Returns the transactions of a batch in the order in which they were written.
      *
-     * @throws RuntimeException when it is damaged, or of another version
+     * @throws RuntimeException if the batch is damaged or has a different format version
      */
     static List<Finished> read(byte[] batch) {
         BatchReader reader = new BatchReader(batch);

@@ -12,13 +12,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finished transactions as bytes, some 100 for each: texts, which repeat themselves, stand once for all of them and are
- * named by their place, from 1; numbers take as many bytes as they need. Names of constants are texts too, so that no
- * file depends on their order. {@link BatchReader} reads them.
+ * Encodes a batch of finished transactions in about 100 bytes each. {@link BatchReader} decodes it.
+ *
+ * <p>Each distinct string is stored once per batch and referenced by its position, starting at 1. Numbers use a
+ * variable-length encoding. Enum constants are stored by name, so that the format does not depend on their order.
  */
 final class BatchWriter {
 
-    /** The first byte. Whoever changes the form takes the next number, and passes over batches of other ones. */
+    /**
+     * The format version, stored in the first byte. Increment it on any change; batches of other versions are skipped.
+     */
     static final int VERSION = 1;
 
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(65_536);
@@ -93,7 +96,7 @@ final class BatchWriter {
         number(timeline.events().size());
         long before = 0;
         for (Timeline.Event event : timeline.events()) {
-            long at = Math.max(before, event.at()); // The clock of the leader never goes back.
+            long at = Math.max(before, event.at()); // The leader's clock never runs backwards.
             number(at - before);
             word(event.type());
             word(event.branch());
@@ -126,7 +129,7 @@ final class BatchWriter {
         number(body, value);
     }
 
-    /** Seven bits a byte, the lowest first; the highest bit says that more follow. */
+    /** Writes a variable-length integer: seven bits per byte, lowest first, with the high bit set if more follow. */
     private static void number(ByteArrayOutputStream out, long value) {
         long rest = value;
         while ((rest & ~0x7fL) != 0) {

@@ -26,7 +26,10 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/transactions/{id}/events}. */
+/**
+ * Serves {@code GET /v1/transactions/{id}/events}, which returns a transaction's timeline. If the local timeline is
+ * incomplete, it is merged with those of the other nodes.
+ */
 @RestController
 final class EventsController {
 
@@ -48,9 +51,9 @@ final class EventsController {
     }
 
     /**
-     * What one node tells, for the node that asked all of them.
+     * One node's part of a timeline, returned to the node that queries the cluster.
      *
-     * @param status what it can prove of the outcome, or null where it holds no replica
+     * @param status what the node can prove about the outcome, or null if it does not host the group
      */
     record Share(@Nullable Status status, List<EventView> events, boolean complete) {}
 
@@ -83,7 +86,10 @@ final class EventsController {
                 timeline.complete());
     }
 
-    /** What one leader saw from the begin to now is all. What several saw may have gaps between them. */
+    /**
+     * Merges the nodes' timelines in time order. The result is complete only if a single leader saw everything, because
+     * there may be gaps between the timelines of successive leaders.
+     */
     static EventsView merge(TransactionId id, List<Share> shares) {
         List<Share> telling =
                 shares.stream().filter(share -> !share.events().isEmpty()).toList();
@@ -92,7 +98,7 @@ final class EventsController {
         }
         List<EventView> events = telling.stream()
                 .flatMap(share -> share.events().stream())
-                // Times have one length, so texts are in their order; of one time, those of a node stay in theirs.
+                // Fixed-width timestamps sort correctly as strings. The stable sort keeps a node's order on ties.
                 .sorted(Comparator.comparing(EventView::at))
                 .toList();
         return new EventsView(events, telling.size() == 1 && telling.getFirst().complete());

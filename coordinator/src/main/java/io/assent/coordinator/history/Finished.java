@@ -9,10 +9,13 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.util.List;
 
-/** A transaction that has ended, and what happened to it. */
+/** A finished transaction and its timeline, as stored in the history. */
 record Finished(Transaction transaction, Timeline timeline) {
 
-    /** Whether somebody may ask why it went as it did. */
+    /**
+     * Returns whether a transaction is likely to be investigated: it was aborted other than by its initiator, was
+     * adopted, was slow, or had a heuristic outcome.
+     */
     static boolean isNotable(Transaction transaction) {
         AbortReason reason = transaction.reason();
         boolean abortedByOthers = transaction.outcome() == Outcome.ABORTED
@@ -29,13 +32,16 @@ record Finished(Transaction transaction, Timeline timeline) {
                 || transaction.deadline() != 0 && transaction.decidedAt() > transaction.deadline();
     }
 
-    /** What is known to have happened: a later leader does not tell here that an operator has resolved a branch. */
+    /**
+     * Returns the timeline, marked incomplete if a heuristic outcome is unresolved. A later leader may have recorded
+     * the resolution without updating this entry.
+     */
     Timeline told() {
         boolean settled = transaction.heuristics().stream().allMatch(HeuristicOutcome::resolved);
         return new Timeline(timeline.events(), timeline.complete() && settled);
     }
 
-    /** As a search looks at it. */
+    /** Returns the transaction in the form that searches use. */
     Listed listed() {
         return new Listed(transaction.id(), bornAt(), () -> Situation.ended(transaction, List.of()));
     }

@@ -27,15 +27,18 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.stereotype.Component;
 
 /**
- * Finished transactions that the leader may have forgotten. It is a projection and not the truth: who ends transactions
- * never waits for it, whatever is wrong with its file, and what cannot be written is dropped and counted.
+ * Keeps finished transactions on local disk so that they can be queried after the leader has evicted them.
+ *
+ * <p>The history is a best-effort projection, not the source of truth. A background thread writes it, so transaction
+ * processing never waits for it, even if the file is unusable. Transactions that cannot be written are dropped and
+ * counted.
  */
 @Component
 public final class History implements Archive, DisposableBean {
 
     private static final Logger LOG = LoggerFactory.getLogger(History.class);
 
-    /** How many may wait, and for how many of these places ordinary commits are not taken. */
+    /** The queue capacity. The last {@link #KEPT_FREE} slots are not available to ordinary commits. */
     private static final int CAPACITY = 8_192;
 
     private static final int KEPT_FREE = CAPACITY / 4;
@@ -66,7 +69,7 @@ public final class History implements Archive, DisposableBean {
         droppedCommits = counter(meters, "committed");
         droppedAborts = counter(meters, "aborted");
         writer = Thread.ofPlatform().name("assent-history").daemon().unstarted(this::run);
-        writer.start(); // Also when nothing is kept any more: what was kept before has to go in its time.
+        writer.start(); // Even if recording is disabled, existing entries must still be pruned.
     }
 
     private static Counter counter(MeterRegistry meters, String outcome) {
@@ -76,7 +79,7 @@ public final class History implements Archive, DisposableBean {
                 .register(meters);
     }
 
-    // What ends
+    // Writing
 
     @Override
     public void add(Transaction transaction, Supplier<Timeline> timeline) {
@@ -111,7 +114,7 @@ public final class History implements Archive, DisposableBean {
                 LockSupport.parkNanos(this, PRUNE_NANOS);
             } else {
                 if (queue.size() < LARGEST_BATCH && !closed) {
-                    LockSupport.parkNanos(this, BATCH_NANOS); // Others may come, and a batch costs less than its parts.
+                    LockSupport.parkNanos(this, BATCH_NANOS); // Let the batch fill; larger batches cost less.
                 }
                 writeBatch();
             }
@@ -130,7 +133,7 @@ public final class History implements Archive, DisposableBean {
         }
     }
 
-    /** Does something with the file; what is wrong is told once until a batch is written again. */
+    /** Runs a store operation and returns whether it succeeded. Warns only once until a batch is written again. */
     private boolean attempt(Runnable work) {
         try {
             work.run();
@@ -145,20 +148,21 @@ public final class History implements Archive, DisposableBean {
         }
     }
 
-    // Who reads
+    // Reading
 
-    /** What is kept of a transaction that ended at this node. */
+    /** Returns the stored entry of a transaction that finished on this node, if any. */
     Optional<Finished> find(TransactionId id) {
         return read(() -> store.find(id), Optional.empty());
     }
 
     /**
-     * Goes through what is kept, about the newest first, within a second.
+     * Scans the stored transactions, roughly newest first, for about one second at most. Filtering is per batch, so the
+     * reader may also receive transactions outside the time range.
      *
-     * @param from only what was born then or later has to be shown
-     * @param to only what was born then or earlier has to be shown
-     * @param wanted whether anything that was born at this instant or earlier is still of interest
-     * @return false when there was not enough time
+     * @param from the earliest begin time of interest
+     * @param to the latest begin time of interest
+     * @param wanted tests whether transactions that began at or before a given time are still of interest
+     * @return false if the scan timed out or the history could not be read
      */
     public boolean look(long from, long to, LongPredicate wanted, Consumer<Listed> reader) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
@@ -186,7 +190,7 @@ public final class History implements Archive, DisposableBean {
                 false);
     }
 
-    /** Of a heuristic outcome there may be a second entry, which says that it was resolved. */
+    /** Returns the latest entry of a transaction. Resolving a heuristic outcome adds a second entry. */
     private Finished latest(Finished one) {
         Transaction transaction = one.transaction();
         return transaction.heuristics().isEmpty()
@@ -203,7 +207,7 @@ public final class History implements Archive, DisposableBean {
         }
     }
 
-    /** Writes what waits, and closes the file. */
+    /** Flushes the queued transactions, waiting up to three seconds, and closes the file. */
     @Override
     public void destroy() throws InterruptedException {
         closed = true;

@@ -26,8 +26,10 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The file of finished transactions: an H2 database that is opened when it is needed first, and begun anew when it cannot
- * be read. A row holds a batch, because a row for each transaction costs ten times as much, and most when it is deleted.
+ * Stores batches of finished transactions in an embedded H2 database. The database is opened on first use and recreated
+ * if it is corrupt.
+ *
+ * <p>Each row holds a whole batch, because one row per transaction costs ten times as much, mostly on deletion.
  */
 final class HistoryStore implements AutoCloseable {
 
@@ -54,13 +56,13 @@ final class HistoryStore implements AutoCloseable {
     private final long minFree;
     private @Nullable JdbcConnectionPool pool;
 
-    /** A batch without what it holds. */
+    /** A batch's number and latest begin time, without its content. */
     record Head(long number, long bornLast) {}
 
     /**
-     * The file is {@code history.mv.db} in this directory.
+     * Creates a store for the file {@code history.mv.db} in the given directory.
      *
-     * @param minFree how many bytes have to be free there for anything to be written
+     * @param minFree the free disk space in bytes below which writes are rejected
      */
     HistoryStore(Path directory, long minFree) {
         this.minFree = minFree;
@@ -71,7 +73,10 @@ final class HistoryStore implements AutoCloseable {
         return file.resolveSibling(file.getFileName() + SUFFIX);
     }
 
-    /** Somebody may delete the file while it is open: then nothing that is written to it would be found again. */
+    /**
+     * Returns a client, opening the database if necessary. Reopens it if the file has been deleted, because writes to a
+     * deleted file would be lost.
+     */
     private synchronized JdbcClient client() {
         if (!exists()) {
             close();
@@ -106,8 +111,9 @@ final class HistoryStore implements AutoCloseable {
     }
 
     /**
-     * Whether the file itself is wrong, and not what is around it: a full disk, no more open files, another process that
-     * has it. A lock of this process is left over from a damaged file that could not be closed.
+     * Returns whether a failure to open is caused by the file itself rather than by its environment, such as a full
+     * disk, exhausted file descriptors or another process. A lock held by this process counts as damage, because it is
+     * left over from a damaged file that could not be closed.
      */
     private boolean isBroken(DataAccessException e) {
         Throwable root = e.getMostSpecificCause();
@@ -121,7 +127,7 @@ final class HistoryStore implements AutoCloseable {
         return Files.exists(fileOnDisk()) && !isAround;
     }
 
-    /** Changes the file. When that shows that it is damaged, the next change begins a new one. */
+    /** Runs an update. If it reveals corruption, moves the file aside so that the next update creates a new one. */
     private void change(Consumer<JdbcClient> work) {
         try {
             work.accept(client());
@@ -157,7 +163,7 @@ final class HistoryStore implements AutoCloseable {
     /**
      * Writes a batch.
      *
-     * @throws RuntimeException when it cannot be written, or would take the space that the log needs
+     * @throws RuntimeException if the write fails, or would use disk space that is reserved for the log
      */
     void write(List<Finished> batch, long now) {
         requireSpace();
@@ -195,7 +201,7 @@ final class HistoryStore implements AutoCloseable {
         }
     }
 
-    /** Deletes what was written before an instant, then the oldest until the rest is no larger than this. */
+    /** Deletes batches written before the given time, and then the oldest until the rest fit into {@code maxBytes}. */
     void prune(long before, long maxBytes) {
         if (!exists()) {
             return;
@@ -204,7 +210,7 @@ final class HistoryStore implements AutoCloseable {
             int unused = client.sql("DELETE FROM batch WHERE written_at < ?")
                     .param(before)
                     .update();
-            if (fileOnDisk().toFile().length() > maxBytes) { // It is never smaller than what it holds.
+            if (fileOnDisk().toFile().length() > maxBytes) { // The file size bounds the content size.
                 unused = client.sql(
                                 "DELETE FROM batch WHERE number <= (SELECT MAX(number) FROM (SELECT number, SUM(size) OVER"
                                         + " (ORDER BY number DESC) AS kept FROM batch) WHERE kept > ?)")
@@ -214,7 +220,7 @@ final class HistoryStore implements AutoCloseable {
         });
     }
 
-    /** What was written last of a transaction, or nothing. */
+    /** Returns the most recently written entry of a transaction, if any. */
     Optional<Finished> find(TransactionId id) {
         if (!exists()) {
             return Optional.empty();
@@ -232,11 +238,11 @@ final class HistoryStore implements AutoCloseable {
     }
 
     /**
-     * Some batches, by the last birth in each, the latest first.
+     * Returns a page of batch headers, in descending order of their latest begin time.
      *
-     * @param after those that follow this one, or null for the first ones
-     * @param from only with transactions that were born then or later
-     * @param to only with transactions that were born then or earlier
+     * @param after the last header of the previous page, or null for the first page
+     * @param from excludes batches whose transactions all began before this time
+     * @param to excludes batches whose transactions all began after this time
      */
     List<Head> heads(@Nullable Head after, long from, long to) {
         if (!exists()) {
@@ -251,7 +257,7 @@ final class HistoryStore implements AutoCloseable {
                 .list();
     }
 
-    /** The transactions of a batch, in the order in which they ended; none when it is gone or damaged. */
+    /** Returns a batch's transactions in the order in which they finished, or none if it is missing or damaged. */
     List<Finished> read(long number) {
         List<Finished> read = new ArrayList<>();
         client().sql("SELECT content FROM batch WHERE number = ?")
@@ -272,7 +278,7 @@ final class HistoryStore implements AutoCloseable {
         return Files.exists(fileOnDisk());
     }
 
-    /** Closes the file; it is opened again when it is needed. */
+    /** Closes the database. It is reopened on next use. */
     @Override
     public synchronized void close() {
         JdbcConnectionPool open = pool;

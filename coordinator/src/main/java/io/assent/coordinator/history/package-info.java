@@ -1,4 +1,4 @@
-/** Tells what happened to a transaction, and keeps that of finished ones when the leader forgets them. */
+/** Serves transaction timelines, and stores finished transactions beyond their lifetime in the leader's memory. */
 @NullMarked
 package io.assent.coordinator.history;
 
