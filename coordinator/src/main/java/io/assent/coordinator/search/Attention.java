@@ -3,32 +3,32 @@ package io.assent.coordinator.search;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why somebody has to look at a transaction.
+ * Explains why a transaction needs an operator's attention and what to do about it.
  *
- * @param since milliseconds since 1970, 0 when it is not known
+ * @param since when the problem began, in epoch milliseconds, or 0 if unknown
  * @param branch the branch concerned, or null
- * @param message what is wrong, sentences
- * @param remedy what to do, sentences
+ * @param message a description of the problem, in full sentences
+ * @param remedy the recommended action, in full sentences
  */
 record Attention(Code code, long since, @Nullable String branch, String message, String remedy) {
 
-    /** The kinds of trouble; their names are on the wire and, in lower case, values of a metric's tag. */
+    /** The kind of problem. The constant names are part of the API and, in lower case, are metric tag values. */
     enum Code {
-        /** A participant has not voted, and something is wrong with its endpoint. */
+        /** A participant has not voted, and its endpoint has a known problem. */
         WAITS_FOR_VOTE,
-        /** A participant has not confirmed the commit, and something is wrong with its endpoint. */
+        /** A participant has not acknowledged the commit, and its endpoint has a known problem. */
         WAITS_FOR_ACK,
-        /** No majority of the group's replicas can be reached. */
+        /** The group has no leader, or a majority of its replicas is unreachable. */
         NO_QUORUM,
-        /** No majority of the acceptors answers. */
+        /** A majority of the acceptors has not responded. */
         WAITS_FOR_ACCEPTORS,
-        /** A participant has ended its branch by itself. */
+        /** A participant has reported a heuristic outcome for its branch. */
         HEURISTIC,
-        /** A participant does not know a transaction any more that has committed. */
+        /** A participant no longer knows a committed transaction. */
         FORGOTTEN_BY_PARTICIPANT,
-        /** A participant does not know a transaction any more that is undecided. */
+        /** A participant no longer knows an undecided transaction. */
         EXPIRED,
-        /** It takes too long, and nothing is known to be wrong. */
+        /** The transaction is taking too long, with no known cause. */
         SLOW
     }
 }

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.function.Function;
 import org.springframework.stereotype.Component;
 
-/** What this node knows of participants and other coordinators: why a transaction does not go on, stands there. */
+/**
+ * Creates {@link AttentionRules} from this node's current knowledge of participant endpoints and other replicas, which
+ * is what explains why a transaction is stuck.
+ */
 @Component
 final class AttentionContext {
 
@@ -24,10 +27,10 @@ final class AttentionContext {
     }
 
     /**
-     * The rules by which transactions need attention now, for each group.
+     * Returns a function that creates the rules for a group, based on the current state of the endpoints.
      *
-     * @param now milliseconds since 1970
-     * @param away nodes that did not answer this one just now
+     * @param now the current time in epoch milliseconds
+     * @param away the nodes that have just failed to respond to this node
      */
     Function<Group, AttentionRules> rules(long now, Set<String> away) {
         Map<String, String> obstacles = new HashMap<>();

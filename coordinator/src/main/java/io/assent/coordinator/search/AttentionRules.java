@@ -17,12 +17,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which transactions of a group need somebody, and what he is told. One that goes on as it should needs nobody, however
- * many there are; so whoever is only waited for has some time before that is called trouble.
+ * Decides which transactions of a group need an operator's attention, and describes the problem and the remedy.
+ *
+ * <p>A transaction that is progressing normally never needs attention, regardless of load. An outstanding response
+ * therefore counts as a problem only after a grace period.
  */
 final class AttentionRules {
 
-    /** How long an answer may be missing while something is known to be wrong. */
+    /** The grace period for an outstanding response when a problem is known. */
     private static final long PATIENCE_MILLIS = 5_000;
 
     private final long now;
@@ -31,12 +33,12 @@ final class AttentionRules {
     private final Set<String> away;
 
     /**
-     * Rules for one look at a group.
+     * Creates the rules for one evaluation of a group.
      *
-     * @param now milliseconds since 1970
-     * @param obstacles why endpoints do not answer now, by URL
-     * @param replicas those of the group, as this node sees them
-     * @param away nodes that did not answer this one just now
+     * @param now the current time in epoch milliseconds
+     * @param obstacles the current problems of endpoints, by URL
+     * @param replicas the group's replicas as seen by this node
+     * @param away the nodes that have just failed to respond to this node
      */
     AttentionRules(long now, Map<String, String> obstacles, List<Log.Replica> replicas, Set<String> away) {
         this.now = now;
@@ -45,7 +47,7 @@ final class AttentionRules {
         this.away = away;
     }
 
-    /** What is wrong with a transaction, or null when it needs nobody. */
+    /** Returns the problem of a transaction, or null if it needs no attention. */
     @Nullable
     Attention of(Situation situation) {
         if (!situation.heuristics().isEmpty()) {
@@ -86,7 +88,7 @@ final class AttentionRules {
         return slow && !owing.isEmpty() ? slow(situation, owing.getFirst()) : null;
     }
 
-    /** The branches of which an answer is missing. */
+    /** Returns the branches whose vote or acknowledgement is outstanding. */
     static List<Branch> owing(Situation situation) {
         return switch (situation.waitsFor()) {
             case VOTES, OUTCOME ->
@@ -96,14 +98,14 @@ final class AttentionRules {
             case ACKNOWLEDGEMENTS ->
                 situation.transaction().branches().stream()
                         .filter(Branch::isInDoubt)
-                        // While some have to pre-commit, those that did are not waited for.
+                        // List PREPARED first: during pre-commit, the transaction is waiting only for those.
                         .sorted(Comparator.comparing(Branch::state))
                         .toList();
             case NOBODY, LOG, ACCEPTORS, LEADER -> List.of();
         };
     }
 
-    /** What is wrong with its endpoint now counts more than what went wrong with a message earlier. */
+    /** Returns the current problem of the branch's endpoint, or else the branch's last delivery error, or null. */
     private @Nullable String trouble(Branch branch) {
         String obstacle = branch.endpoint() == null ? null : obstacles.get(branch.endpoint());
         return obstacle == null ? branch.lastError() : obstacle;

@@ -4,18 +4,21 @@ import io.assent.coordinator.leader.Endpoints;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The states in which a node can see an endpoint, worst first; their names are on the wire. */
+/**
+ * The health of an endpoint as seen by a node, ordered from worst to best and then unknown. The constant names are part
+ * of the API.
+ */
 enum EndpointState {
     /** The last request failed. */
     DOWN,
-    /** A request has no answer yet, for longer than usual. */
+    /** A request has been outstanding for longer than usual. */
     SLOW,
-    /** Nothing is known to be wrong. */
+    /** No problem is known. */
     UP,
-    /** Nothing was sent to it lately. */
+    /** Nothing has been sent to the endpoint recently. */
     UNKNOWN;
 
-    /** The state that another node wrote; one that only later versions know tells nothing. */
+    /** Parses a state reported by another node. A state added in a later version maps to {@link #UNKNOWN}. */
     static EndpointState named(String name) {
         return Arrays.stream(values())
                 .filter(state -> state.name().equals(name))

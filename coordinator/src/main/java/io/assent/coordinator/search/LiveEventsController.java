@@ -19,13 +19,15 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * {@code GET /v1/events}: what happens in the whole cluster, as Server-Sent Events. The node that is asked watches the
- * others. A virtual thread serves each request as long as it lasts.
+ * Serves {@code GET /v1/events}, which streams the transaction events of the whole cluster as Server-Sent Events.
+ *
+ * <p>The node that receives the request subscribes to the other nodes and merges their events into its own. Each
+ * request occupies a virtual thread for its whole duration.
  */
 @RestController
 final class LiveEventsController {
 
-    /** After so long without an event something is sent all the same: else nobody would notice that the other side is gone. */
+    /** The idle time after which a keep-alive comment is sent, so that a disconnected peer is detected. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
 
     private static final Duration TURN = Duration.ofMillis(500);
@@ -67,7 +69,7 @@ final class LiveEventsController {
         while (watcher.isOpen()) {
             String json = watcher.next(Duration.ZERO);
             if (json == null) {
-                response.flushBuffer(); // That is all for now: whoever reads shall see it.
+                response.flushBuffer(); // The queue is empty, so deliver what has been written.
                 json = watcher.next(TURN);
             }
             if (json != null) {
@@ -90,7 +92,7 @@ final class LiveEventsController {
         }
     }
 
-    /** As long as somebody watches here; a node that is away is asked again and again. */
+    /** Forwards another node's events for as long as the subscription is open, reconnecting after any failure. */
     private void watch(IncomingRequest request, String url, LiveFeed.Watcher watcher) {
         while (watcher.isOpen()) {
             try (Stream<String> lines = forwarder.follow(request, url)) {

@@ -21,13 +21,16 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Passes what happens in the groups that this node leads to everybody who watches here. Safe for use by several threads. */
+/** Distributes the events of the groups that this node leads to local subscribers. Thread-safe. */
 @Component
 final class LiveFeed implements LiveEvents {
 
     private static final int MOST_WATCHERS = 16;
 
-    /** About a second of a busy cluster. Who is further behind is cut off, so that nobody waits for him. */
+    /**
+     * The buffer size per subscriber, about one second of events in a busy cluster. A subscriber that falls further
+     * behind is disconnected, so that it never blocks the publisher.
+     */
     private static final int MOST_WAITING = 10_000;
 
     private final String node;
@@ -59,9 +62,9 @@ final class LiveFeed implements LiveEvents {
     }
 
     /**
-     * Begins to watch; closing it ends that.
+     * Opens a subscription, which the caller must close.
      *
-     * @throws RefusedRequestException when too many watch already
+     * @throws RefusedRequestException if the maximum number of subscribers has been reached
      */
     synchronized Watcher watch(SearchTerms terms) {
         if (watchers.size() >= MOST_WATCHERS) {
@@ -75,13 +78,13 @@ final class LiveFeed implements LiveEvents {
         return watcher;
     }
 
-    /** The web server waits for requests before it stops: these would not end. */
+    /** Ends all subscriptions at shutdown. The web server waits for active requests, and these would never finish. */
     @EventListener(ContextClosedEvent.class)
     void end() {
         ending = true;
     }
 
-    /** Somebody who watches, and what he has not been told yet: JSON, written by his own thread. */
+    /** A subscription and its undelivered events. Events are serialized to JSON on the subscriber's own thread. */
     final class Watcher implements AutoCloseable {
 
         private final SearchTerms terms;
@@ -99,14 +102,14 @@ final class LiveFeed implements LiveEvents {
             }
         }
 
-        /** The next event, or null when there is none for so long. */
+        /** Returns the next event, or null if none arrives within the timeout. */
         @Nullable
         String next(Duration patience) throws InterruptedException {
             Supplier<String> json = waiting.poll(patience.toMillis(), TimeUnit.MILLISECONDS);
             return json == null ? null : json.get();
         }
 
-        /** Whether it has missed something, after all that {@link #next} has. */
+        /** Returns whether events have been dropped and {@link #next} has returned all those before the gap. */
         boolean isBehind() {
             return behind && waiting.isEmpty();
         }

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest of many things that match, up to a number. What could not be among them is not even looked at, so that it
- * costs little to go through a hundred thousand.
+ * Collects the newest matching items, up to a limit. Items that are too old to qualify are not evaluated, which keeps a
+ * scan of a hundred thousand transactions cheap.
  */
 final class Newest<T> {
 
@@ -24,16 +24,20 @@ final class Newest<T> {
     private record Kept<T>(Position position, T thing) {}
 
     /**
-     * Nothing yet.
+     * Creates an empty collector.
      *
-     * @param after only what comes after this position counts, or null
+     * @param after the cursor after which items qualify, or null to start with the newest
      */
     Newest(int limit, @Nullable Position after) {
         this.limit = limit;
         this.after = after;
     }
 
-    /** Looks at a thing if it could be one of them; null when it does not match. The same position counts once. */
+    /**
+     * Offers an item, and evaluates it only if its position qualifies and is not already in the result.
+     *
+     * @param look supplies the item, or null if it does not match
+     */
     void offer(Position position, Supplier<@Nullable T> look) {
         boolean counts = after == null || position.compareTo(after) > 0;
         boolean tooOld = more && position.compareTo(oldestFirst.element().position()) > 0;
@@ -52,17 +56,17 @@ final class Newest<T> {
         }
     }
 
-    /** Whether something that is this old could still be one of them, or tell that there are more. */
+    /** Returns whether an item with this begin time could still enter the result or show that there are more. */
     boolean wants(long bornAt) {
         return !more || bornAt >= oldestFirst.element().position().bornAt();
     }
 
-    /** Whether there are more than were kept. */
+    /** Returns whether more items matched than the limit allows. */
     boolean hasMore() {
         return more;
     }
 
-    /** Those that were kept, newest first. */
+    /** Returns the collected items, newest first. */
     List<T> newestFirst() {
         return oldestFirst.stream()
                 .sorted(Comparator.comparing(Kept::position))

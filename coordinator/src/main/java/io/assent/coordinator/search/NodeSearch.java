@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
-/** Looks through the transactions of the groups that this node leads, or that nobody leads. */
+/**
+ * Runs this node's part of a transaction search. Covers the groups that it leads, the hosted groups that have no
+ * leader, and its local history.
+ */
 @Component
 final class NodeSearch {
 
@@ -46,10 +49,10 @@ final class NodeSearch {
     }
 
     /**
-     * What this node finds.
+     * Returns this node's search results.
      *
-     * @param away nodes that did not answer this one just now
-     * @throws io.assent.coordinator.routing.RefusedRequestException when too many search at once
+     * @param away the nodes that have just failed to respond to this node
+     * @throws io.assent.coordinator.routing.RefusedRequestException if too many searches are running
      */
     Share find(SearchTerms terms, Set<String> away) {
         return limiter.run(() -> new Share(
@@ -83,7 +86,7 @@ final class NodeSearch {
         return new Share.Part(newest.newestFirst(), newest.hasMore());
     }
 
-    /** What has ended here, also what no leader remembers any more. */
+    /** Searches the local history, which includes transactions that no leader holds in memory any more. */
     private Share.Past past(SearchTerms terms) {
         Newest<FoundTransactionView> newest = new Newest<>(terms.limit(), terms.after());
         long now = clock.millis();

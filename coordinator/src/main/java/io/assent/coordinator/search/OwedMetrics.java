@@ -16,12 +16,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.stereotype.Component;
 
 /**
- * What participants still wait for and what needs somebody, told by the leader of each group. Counted when somebody
- * asks.
+ * Publishes gauges for unacknowledged branches, the age of in-doubt transactions, and transactions that need attention.
+ * Values are computed on demand, and are nonzero only on a group's leader.
  */
 @Component
 final class OwedMetrics implements MeterBinder {
-    /** A group is counted so often at most, however many gauges are read. */
+    /** How long a group's counts are cached, so that reading several gauges causes only one scan. */
     private static final long FRESH_MILLIS = 1_000;
 
     private final HostedGroups groups;
@@ -29,7 +29,7 @@ final class OwedMetrics implements MeterBinder {
     private final SteadyClock clock;
     private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
 
-    /** What was counted at an instant; the age of the oldest transaction in doubt is 0 when there is none. */
+    /** The result of one scan. {@code inDoubtMillis} is the age of the oldest in-doubt transaction, or 0 if none. */
     private record Count(long at, long inDoubtMillis, Map<Attention.Code, Integer> troubles) {}
 
     OwedMetrics(HostedGroups groups, AttentionContext context, SteadyClock clock) {
@@ -73,7 +73,7 @@ final class OwedMetrics implements MeterBinder {
                 : 0;
     }
 
-    /** What this node counts in a group; nothing where it does not lead. */
+    /** Returns the cached or recomputed counts of a group, or zeros if this node is not its leader. */
     private Count count(Group group) {
         long now = clock.millis();
         if (!group.isLedHere()) {
@@ -102,7 +102,7 @@ final class OwedMetrics implements MeterBinder {
         return new Count(now, Math.max(0, now - oldest), troubles);
     }
 
-    /** Whether a branch is prepared, or may be because it was asked to, and has not confirmed the outcome. */
+    /** Returns whether a branch is prepared, or has been asked to prepare, and has not acknowledged the outcome. */
     private static boolean isInDoubt(Transaction transaction) {
         return switch (transaction.state()) {
             case PREPARING, PRE_COMMITTING -> true;

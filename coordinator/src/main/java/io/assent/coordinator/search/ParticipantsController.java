@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/participants}. */
+/** Serves {@code GET /v1/participants}, which combines all nodes' views of the participant endpoints. */
 @RestController
 final class ParticipantsController {
 
@@ -42,7 +42,7 @@ final class ParticipantsController {
         return new ParticipantsView(merge(seen), told.missing());
     }
 
-    /** One line for each URL. */
+    /** Merges the nodes' views into one entry per URL, with the worst state first. */
     static List<Endpoint> merge(List<Endpoint> seen) {
         return seen.stream()
                 .collect(Collectors.groupingBy(Endpoint::endpoint, TreeMap::new, Collectors.toList()))

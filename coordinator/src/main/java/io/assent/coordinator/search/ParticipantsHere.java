@@ -19,7 +19,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
-/** How the endpoints of participants stand, as this node's delivery and the transactions that it leads tell. */
+/**
+ * Builds this node's view of the participant endpoints from its delivery status and from the open transactions that it
+ * leads.
+ */
 @Component
 final class ParticipantsHere {
 
@@ -35,7 +38,7 @@ final class ParticipantsHere {
         this.limiter = limiter;
     }
 
-    /** What the open transactions tell of an endpoint. */
+    /** The participants that open transactions have at one endpoint, and the oldest branch awaiting a response. */
     private static final class Enlisted {
         private final SortedSet<String> participants = new TreeSet<>();
         private @Nullable Position oldest;
@@ -59,9 +62,9 @@ final class ParticipantsHere {
     }
 
     /**
-     * All of them, in no particular order.
+     * Returns all endpoints known to this node, in no guaranteed order.
      *
-     * @throws io.assent.coordinator.routing.RefusedRequestException when too many look at once
+     * @throws io.assent.coordinator.routing.RefusedRequestException if too many searches are running
      */
     List<ParticipantsView.Endpoint> show() {
         return limiter.run(this::look);

@@ -10,10 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a transaction stands in the order of answers: newest first, and of one millisecond by id. It does not move, so
- * whoever goes on after one misses none that was there before, whatever begins or ends meanwhile.
+ * The sort key and paging cursor of a search result. Results are ordered newest first, with ties broken by id.
  *
- * @param bornAt as {@link io.assent.coordinator.leader.Listed} has it
+ * <p>A position does not depend on other transactions, so paging skips no existing transaction when others begin or
+ * finish between requests.
+ *
+ * @param bornAt the begin time as defined by {@link io.assent.coordinator.leader.Listed}
  */
 record Position(long bornAt, TransactionId id) implements Comparable<Position> {
 
@@ -22,13 +24,13 @@ record Position(long bornAt, TransactionId id) implements Comparable<Position> {
             .thenComparing(Position::id)
             .reversed();
 
-    /** The position of a transaction that another node found. */
+    /** Returns the position of a transaction in a node's search results. */
     static Position of(FoundTransactionView found) {
         String born = found.createdAt() == null ? found.decidedAt() : found.createdAt();
         return new Position(born == null ? 0 : Instant.parse(born).toEpochMilli(), TransactionId.parse(found.id()));
     }
 
-    /** Reads a cursor; nothing when it is none. */
+    /** Parses a cursor, or returns an empty result if it is malformed. */
     static Optional<Position> parse(String cursor) {
         Matcher parts = TEXT.matcher(cursor);
         if (!parts.matches()) {
@@ -41,7 +43,7 @@ record Position(long bornAt, TransactionId id) implements Comparable<Position> {
         }
     }
 
-    /** The cursor after which an answer goes on. */
+    /** Returns the cursor for the page that follows this position. */
     @Override
     public String toString() {
         return bornAt + "-" + id;

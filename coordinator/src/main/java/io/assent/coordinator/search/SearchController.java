@@ -21,7 +21,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/transactions}: searches at all nodes at once, and makes one answer of what they find. */
+/** Serves {@code GET /v1/transactions}, which searches all nodes in parallel and merges their results. */
 @RestController
 final class SearchController {
 
@@ -57,7 +57,7 @@ final class SearchController {
         return accepted != null && accepted.toLowerCase(Locale.ROOT).contains("text/csv");
     }
 
-    /** What the cluster finds; who did not answer is named. */
+    /** Searches the cluster. The result lists unreachable nodes, leaderless groups and incomplete history scans. */
     private TransactionsView inCluster(SearchTerms terms, IncomingRequest request) {
         var told = others.ask(request, Share.class, PATIENCE);
         List<MissingNodeView> missing = new ArrayList<>(told.missing());
@@ -97,7 +97,7 @@ final class SearchController {
             copied.forEach(found -> newest.offer(Position.of(found), () -> found));
             more |= share.found().more() || share.copied().more() && !copied.isEmpty();
         }
-        // What a leader remembers is newer than what is in a history, and may have another time of birth there.
+        // Prefer a leader's view over the history: it is more recent, and the two may have different begin times.
         Set<String> known =
                 newest.newestFirst().stream().map(FoundTransactionView::id).collect(Collectors.toSet());
         for (Share share : shares) {

@@ -7,9 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.springframework.stereotype.Component;
 
-/**
- * Bounds how many requests look through all transactions at once: more would take the processors from what is at work.
- */
+/** Limits the number of concurrent transaction scans, so that searches cannot starve active transactions of CPU. */
 @Component
 final class SearchLimiter {
 
@@ -19,9 +17,9 @@ final class SearchLimiter {
     private final Semaphore places = new Semaphore(AT_ONCE);
 
     /**
-     * Looks when there is a place.
+     * Runs a scan once a permit is available.
      *
-     * @throws RefusedRequestException when there is none within a second
+     * @throws RefusedRequestException if no permit becomes available within one second
      */
     <T> T run(Supplier<T> through) {
         try {

@@ -19,12 +19,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the parameters of a search. An empty one counts as left out; one that is not known is refused, because a
- * search without the filter that somebody meant would tell him something wrong.
+ * Parses and validates the query parameters of a search.
+ *
+ * <p>An empty value counts as absent. An unknown parameter is rejected, because silently ignoring a misspelled filter
+ * would return misleading results.
  */
 final class SearchReader {
 
-    /** Every kind of trouble at once. */
+    /** The value of the {@code attention} filter that matches every kind of problem. */
     static final String ANY = "ANY";
 
     private static final int DEFAULT_LIMIT = 50;
@@ -45,7 +47,7 @@ final class SearchReader {
             "limit",
             "cursor");
 
-    /** Those that can be judged at the moment in which something happens. */
+    /** The filters that can be evaluated at the moment an event occurs. */
     private static final List<String> LIVE =
             List.of("state", "outcome", "protocol", "participant", "name", "initiator", LABEL);
 
@@ -59,15 +61,15 @@ final class SearchReader {
     }
 
     /**
-     * The terms that the parameters name.
+     * Parses the parameters of a transaction search.
      *
-     * @throws RuntimeException that is answered with 400 when one is wrong
+     * @throws RuntimeException if a parameter is invalid; results in a 400 response
      */
     static SearchTerms read(Map<String, String[]> parameters) {
         return new SearchReader(parameters, KNOWN).read();
     }
 
-    /** The same for events as they happen, which have fewer filters. */
+    /** Parses the parameters of the live event stream, which supports fewer filters. */
     static SearchTerms readLive(Map<String, String[]> parameters) {
         return new SearchReader(parameters, LIVE).read();
     }

@@ -10,16 +10,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is looked for. What is null is not asked for.
+ * The criteria of a transaction search. A null criterion matches every transaction.
  *
- * @param attention one of these kinds of trouble
- * @param participant id of a participant that has a branch
- * @param labels all of these labels
- * @param from when it was begun at the earliest, milliseconds since 1970
- * @param to before when it was begun
- * @param olderThan how old it is at least, in milliseconds
- * @param limit how many are wanted
- * @param after where the answer before this one ended
+ * @param attention the kinds of problem, one of which the transaction must have
+ * @param participant the id of a participant that must have a branch
+ * @param labels the labels that must all be present
+ * @param from the earliest begin time, inclusive, in epoch milliseconds
+ * @param to the latest begin time, exclusive, in epoch milliseconds
+ * @param olderThan the minimum age in milliseconds
+ * @param limit the maximum number of results
+ * @param after the position at which the previous page ended
  */
 record SearchTerms(
         Transaction.@Nullable State state,
@@ -36,7 +36,7 @@ record SearchTerms(
         int limit,
         @Nullable Position after) {
 
-    /** Whether it can be one of those, by what costs nothing to know. */
+    /** Applies the criteria that can be checked without building the transaction's view. */
     boolean mayMatch(Listed listed, long now) {
         return (protocol == null || listed.id().protocol() == protocol)
                 && listed.bornAt() >= from
@@ -44,7 +44,7 @@ record SearchTerms(
                 && now - listed.bornAt() >= olderThan;
     }
 
-    /** When those were born at the latest that can be one of those. */
+    /** Returns the latest begin time that a matching transaction can have. */
     long latest(long now) {
         long before = Math.min(to, now - olderThan + 1) - 1;
         return after == null ? before : Math.min(before, after.bornAt());
@@ -70,7 +70,7 @@ record SearchTerms(
         return attention == null || found != null && attention.contains(found.code());
     }
 
-    /** Whether a transaction that has ended can be one of those. */
+    /** Returns whether a finished transaction can match. */
     boolean wantEnded() {
         boolean ended = state == null || state == Transaction.State.COMMITTED || state == Transaction.State.ABORTED;
         return attention == null && ended;

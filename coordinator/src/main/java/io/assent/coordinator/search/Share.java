@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node found, for the node that asked all of them.
+ * One node's search results, returned to the node that queries the cluster.
  *
- * @param leads the groups that it leads
- * @param found in these groups
- * @param copied in groups for which it knows no leader, from its copy of the log: worth something only where nobody
- *     leads
- * @param past what its history has; null from a node of an earlier version
+ * @param leads the groups that the node leads
+ * @param found the matches in those groups
+ * @param copied the matches from its replicas of groups for which it knows no leader; used only if no node leads the
+ *     group
+ * @param past the matches from its history, or null if the node runs an earlier version
  */
 record Share(
         List<Integer> leads,
@@ -20,24 +20,24 @@ record Share(
         @Nullable Past past) {
 
     /**
-     * The newest transactions of the history that match.
+     * The newest matches from a node's history.
      *
-     * @param more whether there are older ones
-     * @param cutOff whether there was not enough time to look at all that could match
+     * @param more whether there are older matches
+     * @param cutOff whether the scan timed out or failed before it had covered all candidates
      */
     record Past(List<FoundTransactionView> transactions, boolean more, boolean cutOff) {
         static final Past NONE = new Past(List.of(), false, false);
     }
 
-    /** What its history has. */
+    /** Returns the matches from the history, which are empty if the node sent none. */
     Past kept() {
         return past == null ? Past.NONE : past;
     }
 
     /**
-     * The newest transactions that match.
+     * The newest matches from a set of groups.
      *
-     * @param more whether there are older ones
+     * @param more whether there are older matches
      */
     record Part(List<FoundTransactionView> transactions, boolean more) {}
 }

@@ -1,4 +1,4 @@
-/** Finds transactions in the whole cluster, and tells which of them need somebody, why, and what to do. */
+/** Searches transactions across the cluster, streams their events, and diagnoses those that need attention. */
 @NullMarked
 package io.assent.coordinator.search;
 
