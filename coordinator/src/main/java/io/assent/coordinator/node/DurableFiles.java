@@ -10,18 +10,18 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.stream.Stream;
 
-/** Writes that are on the disk when they return. */
+/** File operations that sync their changes to disk before they return. */
 public final class DurableFiles {
 
     private DurableFiles() {}
 
-    /** Puts a file into the place of another, or of none; the content must be forced already. */
+    /** Atomically moves a file, replacing any existing target. The file's content must already be synced. */
     public static void moveInto(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         forceDirectory(to.resolveSibling("."));
     }
 
-    /** Replaces a small file. */
+    /** Atomically creates or replaces a small text file. */
     public static void write(Path file, String text) throws IOException {
         Path part = file.resolveSibling(file.getFileName() + ".part");
         Files.writeString(part, text, StandardCharsets.UTF_8);
@@ -29,24 +29,24 @@ public final class DurableFiles {
         moveInto(part, file);
     }
 
-    /** Forces the content of a file. */
+    /** Syncs a file's content and metadata. */
     public static void force(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
     }
 
-    /** Forces the names in a directory, so that a new or renamed file is found after a loss of power. */
+    /** Syncs a directory, so that a created or renamed file survives a power failure. */
     public static void forceDirectory(Path directory) throws IOException {
         if (File.separatorChar == '\\') {
-            return; // Windows opens no directory; its file systems journal the names.
+            return; // Windows cannot open directories, but its file systems journal directory entries.
         }
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
-    /** Forces every file below a directory, and every directory; nothing when it does not exist. */
+    /** Syncs all files and directories in a tree. Does nothing if the directory does not exist. */
     public static void forceTree(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return;

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** A directory that this process alone uses, until it is closed. */
+/** An exclusive lock on a directory, held by this process until it is closed. */
 public final class LockedDirectory implements AutoCloseable {
 
     private final FileChannel lock;
@@ -16,15 +16,15 @@ public final class LockedDirectory implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** What is in a directory; once open, it keeps the lock. */
+    /** Opens the contents of a locked directory. On success, the returned object owns the lock. */
     public interface Content<T> {
         T open(LockedDirectory lock) throws IOException;
     }
 
     /**
-     * Takes a directory, which is made when it is missing, and lets go of it unless its content opens.
+     * Locks a directory, creating it if necessary, and opens its contents. Releases the lock if that fails.
      *
-     * @throws StartupRefusedException when another process has it, or it cannot be used
+     * @throws StartupRefusedException if the directory is already locked or cannot be used
      */
     public static <T> T open(Path directory, Content<T> content) {
         LockedDirectory lock = take(directory);
@@ -49,7 +49,7 @@ public final class LockedDirectory implements AutoCloseable {
                     return new LockedDirectory(channel);
                 }
             } catch (OverlappingFileLockException e) {
-                // Held by this process: the same answer.
+                // This process already holds the lock. Report it like a lock held by another process.
             }
             channel.close();
         } catch (IOException e) {
@@ -60,7 +60,7 @@ public final class LockedDirectory implements AutoCloseable {
                 "Stop it, or give this node a directory of its own: assent.node.data-dir.");
     }
 
-    /** Why a node does not start whose directory cannot be read or written. */
+    /** Creates the startup failure for a directory that cannot be read or written. */
     public static StartupRefusedException unusable(Path directory, IOException cause) {
         return new StartupRefusedException(
                 "The directory " + directory + " cannot be used: " + cause + ".",

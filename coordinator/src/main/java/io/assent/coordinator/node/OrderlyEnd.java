@@ -7,13 +7,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
-/** Ends the process in order if that works, at once after {@code 15 s}. */
+/** Terminates the process with a graceful shutdown, and halts the JVM if that takes longer than 15 seconds. */
 @Component
 final class OrderlyEnd implements ProcessEnd {
 
     private static final Logger LOG = LoggerFactory.getLogger(OrderlyEnd.class);
 
-    /** EX_SOFTWARE of sysexits.h. */
+    /** The exit status, {@code EX_SOFTWARE} in {@code sysexits.h}. */
     private static final int STATUS = 70;
 
     private static final Duration ORDERLY = Duration.ofSeconds(15);

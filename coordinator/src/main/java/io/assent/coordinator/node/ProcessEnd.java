@@ -3,17 +3,17 @@ package io.assent.coordinator.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the process when it cannot do its work any more. What is on disk is as good as before, so whoever watches over
- * the process starts it again.
+ * Terminates the process after an unrecoverable failure. The data on disk remains valid, so a supervisor can restart
+ * the process.
  */
 @FunctionalInterface
 public interface ProcessEnd {
 
     /**
-     * Ends it. Returns at once, on any thread.
+     * Initiates termination and returns immediately. May be called on any thread.
      *
-     * @param reason a sentence for an operator
-     * @param cause what it came from, or null
+     * @param reason a sentence that explains the failure to an operator
+     * @param cause the underlying exception, or null
      */
     void because(String reason, @Nullable Throwable cause);
 }

@@ -3,7 +3,7 @@ package io.assent.coordinator.node;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Shows a refusal to start as a sentence and an advice, without a stack trace. */
+/** Reports a {@link StartupRefusedException} as a description and an action instead of a stack trace. */
 final class StartupRefusalAnalyzer extends AbstractFailureAnalyzer<StartupRefusedException> {
 
     @Override

@@ -2,32 +2,35 @@ package io.assent.coordinator.node;
 
 import org.jspecify.annotations.Nullable;
 
-/** The node must not start: with these settings, with these data, or as long as others do not let it in. */
+/**
+ * Signals that the node must not start because of its configuration or its data, or because the other nodes have not
+ * admitted it. Carries the action that an operator should take.
+ */
 public final class StartupRefusedException extends RuntimeException {
 
-    /** What to do about a replica that may have forgotten what it has promised. */
+    /** The recommended action for a replica that may have lost its votes or promises. */
     public static final String JOIN_ANEW = "Let the other nodes go on, move all that is left out of the data directory,"
             + " and start this node with assent.cluster.join, the URL of another node: it comes back as a new replica.";
 
     private final String action;
 
     /**
-     * A refusal.
+     * Creates an exception without a cause.
      *
-     * @param description what is wrong, a sentence
-     * @param action what to do about it, sentences
+     * @param description a sentence that describes the problem
+     * @param action the recommended action, in full sentences
      */
     public StartupRefusedException(String description, String action) {
         this(description, action, null);
     }
 
-    /** A refusal that came from something else. */
+    /** Creates an exception with an underlying cause. */
     public StartupRefusedException(String description, String action, @Nullable Throwable cause) {
         super(description, cause);
         this.action = action;
     }
 
-    /** What to do about it. */
+    /** Returns the action that an operator should take. */
     public String action() {
         return action;
     }

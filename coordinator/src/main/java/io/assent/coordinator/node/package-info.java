@@ -1,4 +1,4 @@
-/** The process of a node: when it must not start, how it ends, and what is on its disk when a write returns. */
+/** Process-level support for a node: startup failures, termination, directory locks and durable file writes. */
 @NullMarked
 package io.assent.coordinator.node;
 
