@@ -12,13 +12,15 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Health of this node. A node that lost its leader or its quorum stays ready, because it still forwards and answers
- * facts; {@code /actuator/health/cluster} tells.
+ * Defines the health indicators of this node.
+ *
+ * <p>A node that has lost its leader or quorum remains ready, because it can still forward requests and report known
+ * outcomes. That condition is reported by {@code /actuator/health/cluster} instead.
  */
 @Configuration(proxyBeanMethods = false)
 class HealthConfiguration {
 
-    /** Up once every hosted group has replayed its log and had a leader since the start of the node. */
+    /** Reports UP once every hosted group has had a leader and caught up with its log since startup. */
     @Bean
     HealthIndicator replay(Logs logs) {
         return () -> {
@@ -41,7 +43,7 @@ class HealthConfiguration {
         return CompositeHealthContributor.fromMap(byNumber);
     }
 
-    /** Whether a group has a leader, as this node knows it. */
+    /** Reports a group as UP if this node knows its leader and accepts writes, which requires free disk space. */
     private static Health of(Log log) {
         Log.Status status = log.status();
         Log.Leadership leadership = status.leadership();

@@ -13,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.springframework.stereotype.Component;
 
-/** Counts how transactions end and how long their phases take. Called by the loops of the groups: returns at once. */
+/**
+ * Records metrics for transaction outcomes, phase durations and adoptions. Called on the groups' event loops, so it
+ * does not block.
+ */
 @Component
 final class TransactionMetrics implements Observer {
 
@@ -24,7 +27,7 @@ final class TransactionMetrics implements Observer {
     private final Map<Phase, Timer> phases = new ConcurrentHashMap<>();
     private final Counter adopted;
 
-    /** One combination of tags; there are few. */
+    /** The tag values of one outcome counter. Their cardinality is low. */
     private record Ending(String protocol, String outcome, String reason) {}
 
     TransactionMetrics(MeterRegistry meters) {

@@ -1,4 +1,4 @@
-/** What an operator sees: health and metrics. */
+/** Health indicators and transaction metrics for operators. */
 @NullMarked
 package io.assent.coordinator.operations;
 
