@@ -14,13 +14,16 @@ import org.springframework.web.servlet.config.annotation.ResourceHandlerRegistry
 import org.springframework.web.servlet.config.annotation.ViewControllerRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
-/** {@code /console/}: files from the jar, under headers that let the browser run and load nothing else. */
+/**
+ * Serves the console's static files from the classpath under {@code /console/}. Security headers prevent the browser
+ * from loading or running anything else.
+ */
 @Controller
 final class ConsolePages implements HandlerInterceptor, WebMvcConfigurer {
 
     private static final String ALL = "/console/**";
 
-    /** The last two make a browser refuse to turn text into HTML, should a script ever try. */
+    /** The Content Security Policy. The last two directives stop scripts from turning strings into HTML. */
     private static final String POLICY = String.join(
             "; ",
             "default-src 'none'",
@@ -34,7 +37,10 @@ final class ConsolePages implements HandlerInterceptor, WebMvcConfigurer {
             "require-trusted-types-for 'script'",
             "trusted-types 'none'");
 
-    /** The files name each other relative to this path. A relative location survives proxies that change the rest. */
+    /**
+     * Redirects to {@code /console/}, against which the files resolve their relative links. The location is relative so
+     * that it also works behind a proxy that rewrites the path.
+     */
     @GetMapping("/console")
     ResponseEntity<Void> addSlash() {
         return ResponseEntity.status(HttpStatus.FOUND)
@@ -47,7 +53,7 @@ final class ConsolePages implements HandlerInterceptor, WebMvcConfigurer {
         registry.addViewController("/console/").setViewName("forward:/console/index.html");
     }
 
-    /** Browsers ask each time whether a file has changed: those of two versions do not work together. */
+    /** Serves the files with revalidation on every request, because files of different versions are incompatible. */
     @Override
     public void addResourceHandlers(ResourceHandlerRegistry registry) {
         registry.addResourceHandler(ALL)

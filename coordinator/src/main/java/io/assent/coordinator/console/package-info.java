@@ -1,4 +1,4 @@
-/** Serves the operator's console, static files that ask the API for everything that they show. */
+/** Serves the operator console, a set of static files that loads all its data from the REST API. */
 @NullMarked
 package io.assent.coordinator.console;
 
