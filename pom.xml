@@ -41,6 +41,7 @@
     <modules>
         <module>protocol</module>
         <module>launcher</module>
+        <module>transport</module>
         <module>coordinator</module>
         <module>participant-sdk</module>
         <module>sample-bank</module>
@@ -124,6 +125,11 @@
                 <version>${project.version}</version>
                 <type>test-jar</type>
                 <scope>test</scope>
+            </dependency>
+            <dependency>
+                <groupId>io.assent</groupId>
+                <artifactId>assent-transport</artifactId>
+                <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.assent</groupId>

@@ -25,6 +25,10 @@
             <artifactId>assent-protocol</artifactId>
         </dependency>
         <dependency>
+            <groupId>io.assent</groupId>
+            <artifactId>assent-transport</artifactId>
+        </dependency>
+        <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter-webmvc</artifactId>
         </dependency>

@@ -23,6 +23,10 @@
             <artifactId>assent-protocol</artifactId>
         </dependency>
         <dependency>
+            <groupId>io.assent</groupId>
+            <artifactId>assent-transport</artifactId>
+        </dependency>
+        <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter</artifactId>
         </dependency>

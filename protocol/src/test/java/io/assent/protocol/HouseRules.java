@@ -99,6 +99,8 @@ public final class HouseRules {
                 .should()
                 .onlyDependOnClassesThat(not(resideInAPackage("io.assent.."))
                         .or(resideInAPackage(from))
+                        // A module of its own that depends on nothing else in Assent, like a library.
+                        .or(resideInAPackage("io.assent.transport"))
                         .or(resideInAnyPackage(allowed)))
                 .allowEmptyShould(true)
                 .because(because);
@@ -111,6 +113,7 @@ public final class HouseRules {
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(
                                 "io.assent.coordinator..",
+                                "io.assent.transport..",
                                 "io.assent.participant.autoconfigure..",
                                 "io.assent.participant.internal..",
                                 "io.assent.protocol.state..",

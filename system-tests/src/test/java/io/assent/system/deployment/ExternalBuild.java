@@ -30,7 +30,7 @@ record ExternalBuild(Path directory, String version) {
         Path sdk = jar("participant-sdk");
         ExternalBuild build = new ExternalBuild(directory, version(sdk));
         build.install("assent", ".pom", ROOT.resolve("pom.xml"));
-        for (String module : List.of("protocol", "participant-sdk")) {
+        for (String module : List.of("protocol", "transport", "participant-sdk")) {
             build.install("assent-" + module, ".pom", ROOT.resolve(module).resolve("pom.xml"));
             build.install("assent-" + module, ".jar", jar(module));
         }

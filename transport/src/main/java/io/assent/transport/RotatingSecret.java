@@ -1,0 +1,142 @@
+package io.assent.transport;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A configured secret, which has two values while one replaces the other. Both are accepted, and the first is sent.
+ *
+ * <p>A secret from a file is read again when it is used, at most once per {@link #RELOAD_INTERVAL}. This class is
+ * thread-safe.
+ */
+public final class RotatingSecret {
+
+    public static final Duration RELOAD_INTERVAL = Duration.ofSeconds(1);
+
+    private static final int MAX_VALUES = 2;
+    private static final Pattern SEPARATOR = Pattern.compile("[\\s,]+");
+    private static final Logger LOG = LoggerFactory.getLogger(RotatingSecret.class);
+
+    private final String property;
+    private final @Nullable Path file;
+    private final LongSupplier nanos;
+    private final ReentrantLock reloading = new ReentrantLock();
+    private volatile long lastRead;
+    private volatile List<BearerToken> values;
+    private boolean failing;
+
+    private RotatingSecret(String property, @Nullable Path file, List<BearerToken> values, LongSupplier nanos) {
+        this.property = property;
+        this.file = file;
+        this.values = values;
+        this.nanos = nanos;
+        this.lastRead = nanos.getAsLong();
+    }
+
+    /**
+     * Reads the secret of a property, or of its companion whose name ends in {@code -file}.
+     *
+     * @param nanos a monotonic clock
+     * @return {@code null} if neither property is set
+     * @throws SecurityPropertyException if both are set, the file is unreadable, or a value is not valid
+     */
+    public static @Nullable RotatingSecret of(
+            String property, @Nullable String value, @Nullable Path file, LongSupplier nanos) {
+        String fileProperty = property + "-file";
+        if (file == null) {
+            return value == null ? null : new RotatingSecret(property, null, parse(value, property), nanos);
+        }
+        if (value != null) {
+            throw new SecurityPropertyException(
+                    property + " and " + fileProperty + " are both set.", "Remove one of them.");
+        }
+        return new RotatingSecret(fileProperty, file, read(file, fileProperty), nanos);
+    }
+
+    /** Returns a secret that never changes. Text that is not a pair of valid secrets is one secret, as it stands. */
+    public static RotatingSecret fixed(String text) {
+        List<String> parts = List.of(SEPARATOR.split(text.strip(), -1));
+        boolean pair = parts.size() == MAX_VALUES && parts.stream().allMatch(BearerToken::isValid);
+        List<BearerToken> values =
+                (pair ? parts : List.of(text)).stream().map(BearerToken::of).toList();
+        return new RotatingSecret("", null, values, () -> 0);
+    }
+
+    private static List<BearerToken> read(Path file, String property) {
+        try {
+            return parse(Files.readString(file), property);
+        } catch (IOException e) {
+            throw new SecurityPropertyException(
+                    property + " names " + file + ", which cannot be read ("
+                            + e.getClass().getSimpleName() + ").",
+                    "Name a text file that this process has permission to read.");
+        }
+    }
+
+    private static List<BearerToken> parse(String text, String property) {
+        List<BearerToken> values = Stream.of(SEPARATOR.split(text.strip(), -1))
+                .map(value -> BearerToken.validated(value, property))
+                .toList();
+        if (values.size() > MAX_VALUES) {
+            throw new SecurityPropertyException(
+                    property + " has " + values.size() + " secrets.", "Configure one, or two during a rotation.");
+        }
+        return values;
+    }
+
+    /** Returns the value to send. */
+    public BearerToken primary() {
+        return values().getFirst();
+    }
+
+    public boolean accepts(BearerToken offered) {
+        return values().stream().anyMatch(offered::matches);
+    }
+
+    /** Returns all current values, the primary one first. */
+    public List<BearerToken> values() {
+        if (file != null && isStale()) {
+            // Concurrent callers wait. After a long idle period, the old values may no longer be valid anywhere.
+            reloading.lock();
+            try {
+                if (isStale()) {
+                    reload(file);
+                    lastRead = nanos.getAsLong();
+                }
+            } finally {
+                reloading.unlock();
+            }
+        }
+        return values;
+    }
+
+    private boolean isStale() {
+        return nanos.getAsLong() - lastRead >= RELOAD_INTERVAL.toNanos();
+    }
+
+    /** Keeps the previous values if the file is missing or half written, so that no caller is locked out. */
+    private void reload(Path source) {
+        try {
+            values = read(source, property);
+            failing = false;
+        } catch (SecurityPropertyException e) {
+            if (!failing) {
+                failing = true;
+                LOG.warn(
+                        "A secret file cannot be used. Its previous contents remain in effect: {} ({})",
+                        source,
+                        e.description());
+            }
+        }
+    }
+}

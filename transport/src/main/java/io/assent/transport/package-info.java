@@ -1,0 +1,8 @@
+/**
+ * Secrets and TLS certificates that can be replaced while the process runs. The coordinator and the SDK share this
+ * package. It is not an API for applications.
+ */
+@NullMarked
+package io.assent.transport;
+
+import org.jspecify.annotations.NullMarked;
