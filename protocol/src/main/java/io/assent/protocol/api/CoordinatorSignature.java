@@ -9,15 +9,18 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * By which a participant knows that a coordinator sends to it: signed is the text {@code assent-coordinator}, the
- * participant's id and the last second, with blanks between. What one participant has been sent is worth nothing at
- * another one.
+ * A signature that authenticates a coordinator's requests to one participant.
  *
- * @param keyId names the key, 16 hexadecimal digits
- * @param until seconds since 1970 after which it is over
- * @param value the signature in Base64 for URLs, without padding
+ * <p>The signed text of the bound form is {@code assent-endpoint <participant> <endpoint> <until>}, so only that
+ * endpoint can use it. The unbound form, {@code assent-coordinator <participant> <until>}, is valid at any endpoint of
+ * the participant and exists for participants that know no other.
+ *
+ * @param keyId the ID of the signing key, 16 hexadecimal digits
+ * @param until the last second of validity, since the epoch
+ * @param value the signature in URL-safe Base64, without padding
  */
 public record CoordinatorSignature(String keyId, long until, String value) {
 
@@ -26,20 +29,26 @@ public record CoordinatorSignature(String keyId, long until, String value) {
 
     private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})\\.([0-9]{1,12})\\.([A-Za-z0-9_-]{86})");
 
-    /** Signs for one participant. */
+    /** Creates an unbound signature. */
     public static CoordinatorSignature of(PrivateKey key, String keyId, String participant, long until) {
+        return of(key, keyId, participant, null, until);
+    }
+
+    /** Creates a signature that is bound to the endpoint URL, or an unbound one if that is {@code null}. */
+    public static CoordinatorSignature of(
+            PrivateKey key, String keyId, String participant, @Nullable String endpoint, long until) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initSign(key);
-            signature.update(text(participant, until));
+            signature.update(text(participant, endpoint, until));
             return new CoordinatorSignature(
                     keyId, until, Base64.getUrlEncoder().withoutPadding().encodeToString(signature.sign()));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Every Java platform from 15 on signs by " + ALGORITHM, e);
+            throw new IllegalStateException("Every Java platform from 15 on supports " + ALGORITHM, e);
         }
     }
 
-    /** Reads what {@link #toString} wrote; nothing when it is something else. */
+    /** Parses the header form, which {@link #toString} returns. */
     public static Optional<CoordinatorSignature> parse(String text) {
         Matcher parts = FORM.matcher(text);
         return parts.matches()
@@ -47,23 +56,30 @@ public record CoordinatorSignature(String keyId, long until, String value) {
                 : Optional.empty();
     }
 
-    /** Whether it was made with the private half of this key, for this participant. */
+    /** Returns whether this is the key's unbound signature for the participant. Does not check the expiry. */
     public boolean isValid(PublicKey key, String participant) {
+        return isValid(key, participant, null);
+    }
+
+    /** Returns whether this is the key's signature for the participant and endpoint. Does not check the expiry. */
+    public boolean isValid(PublicKey key, String participant, @Nullable String endpoint) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initVerify(key);
-            signature.update(text(participant, until));
+            signature.update(text(participant, endpoint, until));
             return signature.verify(Base64.getUrlDecoder().decode(value));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             return false;
         }
     }
 
-    private static byte[] text(String participant, long until) {
-        return ("assent-coordinator " + participant + " " + until).getBytes(StandardCharsets.UTF_8);
+    private static byte[] text(String participant, @Nullable String endpoint, long until) {
+        String subject = endpoint == null
+                ? "assent-coordinator " + participant
+                : "assent-endpoint " + participant + " " + endpoint;
+        return (subject + " " + until).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** As it is sent. */
     @Override
     public String toString() {
         return keyId + "." + until + "." + value;

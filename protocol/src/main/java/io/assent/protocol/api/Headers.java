@@ -9,11 +9,14 @@ public final class Headers {
     /** On a request that one node passed on to another; it is never passed on again. */
     public static final String FORWARDED = "Assent-Forwarded";
 
-    /**
-     * On a request to a participant: a {@link CoordinatorSignature} for each participant that has a message in it, with
-     * blanks between.
-     */
+    /** On a request to a participant: an unbound {@link CoordinatorSignature} for each addressee, space-separated. */
     public static final String COORDINATOR_SIGNATURE = "Assent-Coordinator-Signature";
+
+    /** On a request to a participant: a bound {@link CoordinatorSignature} for each addressee, space-separated. */
+    public static final String ENDPOINT_SIGNATURE = "Assent-Endpoint-Signature";
+
+    /** On an inquiry from one participant to another: the HMAC of the addressed endpoint under their secret. */
+    public static final String PEER_SIGNATURE = "Assent-Peer-Signature";
 
     /** On an answer about a transaction: base URL of the node that leads its group. */
     public static final String LEADER = "Assent-Leader";

@@ -1,22 +1,36 @@
 package io.assent.protocol.api;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Answer of {@code GET /v1/keys}.
+ * The response to {@code GET /v1/keys}.
  *
- * @param keys the public keys of the coordinators that run now
- * @param missing the nodes that did not tell theirs; empty when the answer is complete
+ * @param keys the public keys of the running coordinators
+ * @param missing the nodes that did not report their key; empty if the response is complete
  */
 public record KeysView(List<Key> keys, List<MissingNodeView> missing) {
 
     /**
-     * The key of a coordinator, which makes a new one at each start.
+     * The public key of a coordinator, which generates a new key pair at each start.
      *
-     * @param id its name in signatures
-     * @param node the coordinator's id in the cluster
+     * @param id the ID by which signatures refer to the key
+     * @param node the coordinator's node ID
      * @param algorithm Ed25519
-     * @param publicKey the key as X.509 writes it (SubjectPublicKeyInfo), in Base64
+     * @param publicKey the X.509 SubjectPublicKeyInfo, in Base64
+     * @param bindsEndpoint true if the coordinator sends signatures that are bound to the endpoint, in which case a
+     *     participant must reject its unbound ones
      */
-    public record Key(String id, String node, String algorithm, String publicKey) {}
+    public record Key(
+            String id,
+            String node,
+            String algorithm,
+            String publicKey,
+            @Nullable Boolean bindsEndpoint) {
+
+        /** Creates the key of a coordinator that sends only unbound signatures. */
+        public Key(String id, String node, String algorithm, String publicKey) {
+            this(id, node, algorithm, publicKey, null);
+        }
+    }
 }
