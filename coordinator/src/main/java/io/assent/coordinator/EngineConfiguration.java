@@ -25,14 +25,13 @@ import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.NodeProperties;
 import io.assent.protocol.state.SlotRange;
+import io.assent.transport.Tls;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -69,8 +68,8 @@ class EngineConfiguration {
             MeterRegistry meters,
             SslBundles bundles) {
         String name = properties.sslBundle();
-        @Nullable SslBundle bundle = name == null ? null : bundles.getBundle(name);
-        return new RaftNode(topology(node, cluster), properties, end, meters, bundle);
+        Tls tls = name == null ? null : Tls.of("assent.raft.ssl-bundle", name, bundles);
+        return new RaftNode(topology(node, cluster), properties, end, meters, tls);
     }
 
     private Topology topology(NodeProperties node, ClusterProperties cluster) {

@@ -14,6 +14,7 @@ import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ComponentScan;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 
 /**
@@ -40,6 +41,7 @@ import org.springframework.context.annotation.Lazy;
     "io.assent.coordinator.security",
     "io.assent.coordinator.rest"
 })
+@Import(NetworkConfiguration.class)
 class FakeCoordinator {
 
     @Bean

@@ -32,6 +32,7 @@ import org.springframework.web.servlet.mvc.method.RequestMappingInfoHandlerMappi
 @TestPropertySource(
         properties = {
             "assent.security.secret=" + RouteAccessTest.SHARED,
+            "assent.security.participant-hosts.bank-a=127.0.0.1:8091",
             "assent.security.clients[0].name=INITIATOR",
             "assent.security.clients[0].secret=INITIATOR-" + RouteAccessTest.SECRET,
             "assent.security.clients[0].roles=INITIATOR",
@@ -224,5 +225,23 @@ class RouteAccessTest {
         assertThat(api.get("/v1/batch", operator).expect(405).header("Allow")).contains("POST");
         assertThat(api.get("/console/%2e%2e/v1/transactions", operator).status())
                 .isBetween(400, 404);
+    }
+
+    @Test
+    void pinnedParticipantCannotBePairedWithAnotherEndpoint() {
+        String[] initiator = {"Authorization", "Bearer INITIATOR-" + SECRET};
+        String path = "/v1/transactions/" + group.issue();
+        String pinned = "'participant':'bank-a','endpoint':'http://127.0.0.1:8091/a'";
+        String foreign = "'participant':'bank-a','endpoint':'http://127.0.0.1:8092/a'";
+        String foreignFallback = pinned + ",'fallbackEndpoint':'http://127.0.0.1:8092/a'";
+
+        api.post(path + "/branches", "{" + pinned + "}", initiator).expect(ProblemType.OVERLOADED);
+        for (String branch : List.of(foreign, foreignFallback)) {
+            api.post(path + "/branches", "{" + branch + "}", initiator).expect(ProblemType.ENDPOINT_NOT_ALLOWED);
+            assertThat(api.post(path + "/commit", "{'branches':[{" + branch + "}]}", initiator)
+                            .expect(ProblemType.ENDPOINT_NOT_ALLOWED)
+                            .text("/errors/0/message"))
+                    .contains("assent.security.participant-hosts");
+        }
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.tomakehurst.wiremock.WireMockServer;
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.RSASSASigner;
@@ -22,9 +23,12 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestPropertySource;
@@ -95,8 +99,16 @@ class TokensTest {
     }
 
     private static String[] bearing(RSAKey key, JWTClaimsSet claims) {
+        return bearing(key, null, claims);
+    }
+
+    private static String[] bearing(RSAKey key, @Nullable JOSEObjectType type, JWTClaimsSet claims) {
         SignedJWT token = new SignedJWT(
-                new JWSHeader.Builder(JWSAlgorithm.RS256).keyID(key.getKeyID()).build(), claims);
+                new JWSHeader.Builder(JWSAlgorithm.RS256)
+                        .keyID(key.getKeyID())
+                        .type(type)
+                        .build(),
+                claims);
         try {
             token.sign(new RSASSASigner(key));
         } catch (JOSEException e) {
@@ -157,6 +169,20 @@ class TokensTest {
                 .expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/participants", "Authorization", "Bearer a.b.c").expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/participants").expect(ProblemType.UNAUTHENTICATED);
+    }
+
+    @Test
+    void tokenWithoutExpiryIsRejected() {
+        refuses(claims -> claims.expirationTime(null), "exp");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"JWT, 200", "at+jwt, 200", "at+JWT, 200", "application/at+jwt, 200", "logout+jwt, 401"})
+    void onlyAccessTokenTypesAreAccepted(String type, int status) {
+        api.get(
+                        "/v1/participants",
+                        bearing(KEY, new JOSEObjectType(type), anna("on-call").build()))
+                .expect(status);
     }
 
     private void refuses(UnaryOperator<JWTClaimsSet.Builder> change, String why) {

@@ -3,6 +3,7 @@ package io.assent.coordinator.delivery;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
+import io.assent.transport.Tls;
 import io.github.resilience4j.bulkhead.BulkheadRegistry;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -15,8 +16,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor.CallerRunsPolicy;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
-import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -54,11 +53,12 @@ class DeliveryConfiguration {
             CircuitBreakers circuits,
             MeterRegistry meters,
             SteadyClock clock) {
+        Tls tls = Tls.of("assent.delivery.ssl-bundle", settings.sslBundle(), bundles);
         ExecutorService executor = executor(settings);
         ScheduledExecutorService timer = timer();
         return new Lanes(new LaneContext(
                 settings,
-                new ParticipantClient(settings, endpoints, credentials, executor, timer, tls(settings)),
+                new ParticipantClient(settings, endpoints, credentials, executor, timer, tls),
                 circuits,
                 horizons,
                 new DeliveryMetrics(meters),
@@ -66,11 +66,6 @@ class DeliveryConfiguration {
                 timer,
                 clock::millis,
                 new Random()));
-    }
-
-    private @Nullable SSLContext tls(DeliveryProperties settings) {
-        String name = settings.sslBundle();
-        return name == null ? null : bundles.getBundle(name).createSslContext();
     }
 
     private static ExecutorService executor(DeliveryProperties settings) {

@@ -4,6 +4,7 @@ import io.assent.coordinator.delivery.DeliveryResult.Result;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.message.Message;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -24,7 +25,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,6 +56,7 @@ final class ParticipantClient implements AutoCloseable {
     private final Credentials credentials;
     private final Executor executor;
     private final ScheduledExecutorService timer;
+    private final Tls tls;
     private final HttpClient plain;
     private final HttpClient secure;
 
@@ -64,7 +65,7 @@ final class ParticipantClient implements AutoCloseable {
      *
      * @param executor runs the client's own tasks and the JSON of answers
      * @param timer ends requests that take too long
-     * @param tls towards https endpoints, or null for what the JDK trusts
+     * @param tls the configuration for https endpoints
      */
     ParticipantClient(
             DeliveryProperties settings,
@@ -72,21 +73,17 @@ final class ParticipantClient implements AutoCloseable {
             Credentials credentials,
             Executor executor,
             ScheduledExecutorService timer,
-            @Nullable SSLContext tls) {
+            Tls tls) {
         this.settings = settings;
         this.endpoints = endpoints;
         this.credentials = credentials;
         this.executor = executor;
         this.timer = timer;
+        this.tls = tls;
         if (System.getProperty(KEEP_ALIVE) == null) {
             System.setProperty(KEEP_ALIVE, KEEP_ALIVE_SECONDS);
         }
-        HttpClient.Builder builder = HttpClient.newBuilder()
-                .connectTimeout(settings.connectTimeout())
-                .followRedirects(HttpClient.Redirect.NEVER);
-        if (tls != null) {
-            builder.sslContext(tls);
-        }
+        HttpClient.Builder builder = tls.httpClient().connectTimeout(settings.connectTimeout());
         // Handing an answer from thread to thread costs more than reading it; only TLS is work for several.
         plain = builder.version(HttpClient.Version.HTTP_1_1)
                 .executor(Runnable::run)
@@ -124,6 +121,7 @@ final class ParticipantClient implements AutoCloseable {
         return exchange.handleAsync(
                 (response, error) -> {
                     limit.cancel(false);
+                    tls.logIfHandshakeFailed(request.uri(), error);
                     return error == null ? read(response) : explain(error);
                 },
                 executor);
@@ -136,7 +134,8 @@ final class ParticipantClient implements AutoCloseable {
                 .header("User-Agent", "assent-coordinator")
                 .POST(BodyPublishers.ofByteArray(body));
         credentials
-                .forParticipants(messages.stream().map(Message::branch).toList())
+                .forParticipants(
+                        endpoint, messages.stream().map(Message::branch).toList())
                 .forEach(request::header);
         return request.build();
     }
@@ -145,16 +144,19 @@ final class ParticipantClient implements AutoCloseable {
         int status = response.statusCode();
         return switch (status) {
             case 200 -> decode(response.body());
-            case 401, 403 ->
-                rejected(
-                        status,
-                        ": coordinators and participants must have the same secret (assent.security.secret); where it"
-                                + " requires a signature, its log says what is wrong with that");
+            case 401, 403 -> rejected(status, credentialsAdvice(response.request()));
             case 404 -> rejected(status, ": no participant listens at this path");
             case 413 -> DeliveryResult.failed(Result.TOO_LARGE, "answered 413: even one message is too large for it");
             case 503 -> DeliveryResult.failed(Result.BUSY, "answered 503: it cannot work on messages now");
             default -> rejected(status, status / 100 == 3 ? ": redirects are not followed" : ", which is not 200");
         };
+    }
+
+    private static String credentialsAdvice(HttpRequest request) {
+        return request.headers().firstValue("Authorization").isPresent()
+                ? ": it rejected the secret or the signature. Check its assent.security.secret and its log"
+                : ": it was sent no secret. If it requires assent.security.secret, set that on the coordinators and list"
+                        + " its host in assent.security.participant-secret-hosts. If it verifies signatures, check its log";
     }
 
     private static DeliveryResult rejected(int status, String why) {

@@ -14,7 +14,7 @@ import java.util.List;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/keys}: how participants tell coordinators from others. */
+/** {@code GET /v1/keys}: the public keys with which participants verify signatures. */
 @RestController
 final class KeysController {
 
@@ -34,7 +34,7 @@ final class KeysController {
     KeysView keys(HttpServletRequest request) {
         var told = others.ask(IncomingRequest.of(request), KeysView.class, PATIENCE);
         List<KeysView.Key> keys = new ArrayList<>();
-        keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey()));
+        keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey(), true));
         told.answers().values().forEach(view -> keys.addAll(view.keys()));
         return new KeysView(keys, told.missing());
     }

@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -9,8 +10,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.TrustManager;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -26,7 +25,6 @@ import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.ssl.SslBundle;
 import org.springframework.core.NestedExceptionUtils;
 
 /** Starts the engine with its groups. */
@@ -37,7 +35,7 @@ final class EngineStart {
     private final Topology topology;
     private final OwnReplica own;
     private final LogProperties properties;
-    private final @Nullable SslBundle sslBundle;
+    private final @Nullable Tls tls;
     private final Thread.UncaughtExceptionHandler crashes;
 
     /**
@@ -49,12 +47,12 @@ final class EngineStart {
             Topology topology,
             OwnReplica own,
             LogProperties properties,
-            @Nullable SslBundle sslBundle,
+            @Nullable Tls tls,
             Thread.UncaughtExceptionHandler crashes) {
         this.topology = topology;
         this.own = own;
         this.properties = properties;
-        this.sslBundle = sslBundle;
+        this.tls = tls;
         this.crashes = crashes;
     }
 
@@ -99,7 +97,7 @@ final class EngineStart {
                     "Correct the raft address of node " + peer.node() + " in assent.cluster.nodes.",
                     e);
         }
-        if (!loopback && sslBundle == null && !properties.open()) {
+        if (!loopback && tls == null && !properties.open()) {
             throw new StartupRefusedException(
                     "The replicated log would listen on " + peer.address() + ", which others can reach, without"
                             + " certificates: whoever reaches it could change it.",
@@ -129,10 +127,8 @@ final class EngineStart {
 
     private Parameters parameters() {
         Parameters parameters = new Parameters();
-        if (sslBundle != null) {
-            KeyManager[] keys = sslBundle.getManagers().getKeyManagers();
-            TrustManager[] trusted = sslBundle.getManagers().getTrustManagers();
-            GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(keys[0], trusted[0], true));
+        if (tls != null) {
+            GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.keyManager(), tls.trustManager(), true));
         }
         return parameters;
     }

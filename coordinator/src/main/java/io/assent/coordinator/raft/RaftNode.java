@@ -5,6 +5,7 @@ import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.node.ProcessEnd;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.transport.Tls;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -20,7 +21,6 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.ssl.SslBundle;
 
 /**
  * The engine of this node: one server with a replica of each hosted group. It is started after its groups have their
@@ -35,7 +35,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private final Topology topology;
     private final LogProperties properties;
     private final ProcessEnd end;
-    private final @Nullable SslBundle sslBundle;
+    private final @Nullable Tls tls;
     private final List<GroupLog> groups;
     private final OwnReplica own;
     private final Membership membership;
@@ -54,18 +54,14 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     /**
      * A node that is not started.
      *
-     * @param sslBundle certificate of this node and authority of all, or null to replicate without
+     * @param tls certificate of this node and authority of all, or null to replicate without
      */
     public RaftNode(
-            Topology topology,
-            LogProperties properties,
-            ProcessEnd end,
-            MeterRegistry meters,
-            @Nullable SslBundle sslBundle) {
+            Topology topology, LogProperties properties, ProcessEnd end, MeterRegistry meters, @Nullable Tls tls) {
         this.topology = topology;
         this.properties = properties;
         this.end = end;
-        this.sslBundle = sslBundle;
+        this.tls = tls;
         this.own = OwnReplica.of(topology, properties.marker());
         this.membership = new Membership(topology, properties);
         this.space = new DiskSpace(topology.dataDir(), properties.space());
@@ -117,7 +113,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         try {
             directory = DataDirectory.open(topology, own, properties.marker());
             checkSpace();
-            EngineStart start = new EngineStart(topology, own, properties, sslBundle, this::engineCrashed);
+            EngineStart start = new EngineStart(topology, own, properties, tls, this::engineCrashed);
             server = start.run(directory, groups);
             directory.mark();
             watch(this::watchGroups, Duration.ofMillis(WATCH_MILLIS));

@@ -3,6 +3,8 @@ package io.assent.coordinator.rest;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.routing.VoteProperties;
 import io.assent.coordinator.security.AllowedEndpoints;
+import io.assent.coordinator.security.Credentials;
+import io.assent.coordinator.security.ParticipantHosts;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
@@ -33,9 +35,11 @@ final class BranchReader {
 
     private final LimitProperties limits;
     private final AllowedEndpoints endpoints;
+    private final ParticipantHosts participantHosts;
     private final VoteProperties votes;
 
-    BranchReader(LimitProperties limits, AllowedEndpoints endpoints, VoteProperties votes) {
+    BranchReader(LimitProperties limits, AllowedEndpoints endpoints, Credentials credentials, VoteProperties votes) {
+        this.participantHosts = credentials.participantHosts();
         this.limits = limits;
         this.endpoints = endpoints;
         this.votes = votes;
@@ -144,8 +148,8 @@ final class BranchReader {
                     path + "participant",
                     "must be 1 to 64 letters, digits, dots, dashes or underscores");
         }
-        checkEndpoint(branch.endpoint(), path + "endpoint", errors);
-        checkEndpoint(branch.fallbackEndpoint(), path + "fallbackEndpoint", errors);
+        checkEndpoint(participant, branch.endpoint(), path + "endpoint", errors);
+        checkEndpoint(participant, branch.fallbackEndpoint(), path + "fallbackEndpoint", errors);
         checkWork(branch, path, errors);
         return new CommitMember(
                 participant == null ? "" : participant,
@@ -164,10 +168,14 @@ final class BranchReader {
         return ignored ? null : vote;
     }
 
-    private void checkEndpoint(@Nullable String url, String field, FieldErrors errors) {
+    private void checkEndpoint(@Nullable String participant, @Nullable String url, String field, FieldErrors errors) {
         errors.requireLength(url, limits.endpoint(), field);
         if (url == null || VISIBLE.matcher(url).matches()) {
             errors.requireAllowed(url, endpoints, field);
+            if (participant != null && url != null && !participantHosts.permits(participant, url)) {
+                errors.addForbiddenEndpoint(
+                        field, "is not a host to which assent.security.participant-hosts pins this participant");
+            }
         } else {
             errors.add(field, "must be a URL in visible ASCII; write every other character as %XX of its UTF-8");
         }

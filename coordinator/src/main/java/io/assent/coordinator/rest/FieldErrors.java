@@ -48,6 +48,11 @@ public final class FieldErrors {
         }
     }
 
+    /** Records a well-formed URL that this node is not permitted to call. */
+    void addForbiddenEndpoint(String field, String message) {
+        errors.add(new FieldError(field, message));
+    }
+
     /** Notes a URL that may not be called. */
     void requireAllowed(@Nullable String url, AllowedEndpoints endpoints, String field) {
         if (url == null) {
@@ -57,7 +62,7 @@ public final class FieldErrors {
             if (refused.kind() == AllowedEndpoints.Refusal.NOT_A_URL) {
                 add(field, refused.sentence());
             } else {
-                errors.add(new FieldError(field, refused.sentence()));
+                addForbiddenEndpoint(field, refused.sentence());
             }
         });
     }

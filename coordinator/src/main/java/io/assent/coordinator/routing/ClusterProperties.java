@@ -31,6 +31,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param connectTimeout Time to connect to another node.
  * @param peerTimeout Time that another node has for an answer, beyond what the caller asked it to wait.
  * @param maxForwarded How many requests may be with other nodes at once; more are answered 429.
+ * @param sslBundle SSL bundle (spring.ssl.bundle.*) for REST requests to other nodes. Default: the authorities that the
+ *     JVM or this node's server.ssl trusts, with the server's certificate if server.ssl.client-auth is need.
  */
 @ConfigurationProperties("assent.cluster")
 public record ClusterProperties(
@@ -43,7 +45,8 @@ public record ClusterProperties(
         @DefaultValue("1024") int maxHeld,
         @DefaultValue("1s") Duration connectTimeout,
         @DefaultValue("10s") Duration peerTimeout,
-        @DefaultValue("2048") int maxForwarded) {
+        @DefaultValue("2048") int maxForwarded,
+        @Nullable String sslBundle) {
 
     private static final int MAX_GROUPS = 1_024;
     private static final Pattern RAFT_ADDRESS = Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9._-]+):[0-9]{1,5}");

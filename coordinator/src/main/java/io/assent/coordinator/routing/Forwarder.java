@@ -2,6 +2,7 @@ package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -9,11 +10,16 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.http.HttpHeaders;
@@ -39,16 +45,17 @@ public final class Forwarder implements DisposableBean {
     /** How long the headers of an answer may take that goes on. */
     private static final Duration BEGINNING = Duration.ofSeconds(5);
 
+    private final Tls tls;
     private final HttpClient client;
     private final int limit;
     private final Semaphore places;
 
-    Forwarder(ClusterProperties properties) {
+    Forwarder(ClusterProperties properties, Tls tls) {
+        this.tls = tls;
         limit = properties.maxForwarded();
         places = new Semaphore(limit);
-        client = HttpClient.newBuilder()
+        client = tls.httpClient()
                 .version(HttpClient.Version.HTTP_1_1)
-                .followRedirects(HttpClient.Redirect.NEVER)
                 .connectTimeout(properties.connectTimeout())
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .build();
@@ -71,31 +78,45 @@ public final class Forwarder implements DisposableBean {
                             + " Retry-After, best at the leader.");
         }
         try {
-            return answerOf(client.send(toSend(request, url, timeout), BodyHandlers.ofByteArray()));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("Interrupted while another node worked on a request", e);
+            return answerOf(exchange(toSend(request, url, timeout), BodyHandlers.ofByteArray(), timeout));
         } finally {
             places.release();
         }
     }
 
     /**
-     * Asks another node for an answer that goes on and on.
+     * Opens a streaming response of another node.
      *
-     * @param url its base URL
-     * @return its lines as they come, until it ends or the stream is closed; none when it refuses
-     * @throws IOException when it gave no answer
+     * @param url the node's base URL
+     * @return the lines as they arrive, until the response ends or the stream is closed; none if the status is not 200
+     * @throws IOException if the node did not respond
      */
     public Stream<String> follow(IncomingRequest request, String url) throws IOException {
+        HttpResponse<Stream<String>> response =
+                exchange(toSend(request, url, BEGINNING), BodyHandlers.ofLines(), BEGINNING);
+        return response.statusCode() == HttpStatus.OK.value()
+                ? response.body()
+                : response.body().limit(0);
+    }
+
+    /** Sends a request. Unlike the HTTP client's own timeout, which ends with the headers, this one covers the body. */
+    private <T> HttpResponse<T> exchange(HttpRequest request, HttpResponse.BodyHandler<T> body, Duration timeout)
+            throws IOException {
+        CompletableFuture<HttpResponse<T>> exchange = client.sendAsync(request, body);
         try {
-            HttpResponse<Stream<String>> answer = client.send(toSend(request, url, BEGINNING), BodyHandlers.ofLines());
-            return answer.statusCode() == HttpStatus.OK.value()
-                    ? answer.body()
-                    : answer.body().limit(0);
+            return exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new HttpTimeoutException("No complete response within " + timeout.toMillis() + " ms");
+        } catch (ExecutionException e) {
+            tls.logIfHandshakeFailed(request.uri(), e);
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("Interrupted while another node was asked", e);
+            throw new IOException("Interrupted while waiting for another node", e);
+        } finally {
+            if (!exchange.isDone()) {
+                exchange.cancel(true);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.MissingNodeView;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpTimeoutException;
@@ -13,8 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,10 +64,7 @@ public final class OtherNodes implements DisposableBean {
         for (ClusterLayout.Node node : layout.nodes()) {
             String url = node.url();
             if (url != null && !node.equals(layout.self()) && !request.forwarded()) {
-                CompletableFuture<T> answer =
-                        CompletableFuture.supplyAsync(() -> ask(url, request, form, patience), askers);
-                // The client's own limit ends with the headers; this one holds for the body too.
-                asked.put(node, answer.orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS));
+                asked.put(node, CompletableFuture.supplyAsync(() -> ask(url, request, form, patience), askers));
             }
         }
         Told<T> told = new Told<>(new LinkedHashMap<>(), new ArrayList<>());
@@ -97,12 +93,12 @@ public final class OtherNodes implements DisposableBean {
     }
 
     private static String trouble(CompletionException failure, ClusterLayout.Node node, Duration patience) {
-        String silent = "It gave no answer within " + patience.toMillis() / 1000.0 + " s.";
         return switch (failure.getCause()) {
-            case TimeoutException e -> silent;
-            case HttpTimeoutException e -> silent;
+            case HttpTimeoutException e -> "It gave no answer within " + patience.toMillis() / 1000.0 + " s.";
             case ResponseStatusException e -> "It answered " + e.getStatusCode().value() + ".";
             case ConnectException e -> "It cannot be reached at " + node.url() + ".";
+            case IOException e
+            when Tls.isHandshakeFailure(e) -> "The TLS handshake with it failed. The log of this node names the cause.";
             case IOException e -> "The connection to it broke.";
             case JacksonException e -> "Its answer cannot be read: it may run another version.";
             case RefusedRequestException e -> "It was not asked: this node waits for too many answers already.";

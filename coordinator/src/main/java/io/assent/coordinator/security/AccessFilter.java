@@ -33,10 +33,16 @@ final class AccessFilter extends OncePerRequestFilter {
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
 
     private final Callers callers;
+    private final @Nullable LocalHosts localHosts;
     private final HandlerExceptionResolver problems;
 
-    AccessFilter(Callers callers, @Qualifier("handlerExceptionResolver") HandlerExceptionResolver problems) {
+    AccessFilter(
+            Callers callers,
+            SecurityProperties properties,
+            LocalHosts localHosts,
+            @Qualifier("handlerExceptionResolver") HandlerExceptionResolver problems) {
         this.callers = callers;
+        this.localHosts = callers.needSecret() || properties.open() ? null : localHosts;
         this.problems = problems;
     }
 
@@ -98,6 +104,9 @@ final class AccessFilter extends OncePerRequestFilter {
     }
 
     private Caller admit(HttpServletRequest request) {
+        if (localHosts != null) {
+            localHosts.require(request);
+        }
         Caller caller = identify(request);
         if (caller != null && caller.mayDoEverything()) {
             return caller; // Most calls, and they need no look at the path.

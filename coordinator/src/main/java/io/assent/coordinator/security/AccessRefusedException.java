@@ -26,6 +26,10 @@ public final class AccessRefusedException extends RuntimeException {
         return new AccessRefusedException(ProblemType.UNAUTHENTICATED, message);
     }
 
+    static AccessRefusedException forbidden(String message) {
+        return new AccessRefusedException(ProblemType.FORBIDDEN, message);
+    }
+
     static AccessRefusedException ofRoles(Caller caller, String what, Collection<Role> needed) {
         String missing = needed.isEmpty()
                 ? "the secret of assent.security.secret, which no client replaces there"

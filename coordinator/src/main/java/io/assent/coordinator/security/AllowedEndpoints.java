@@ -1,13 +1,17 @@
 package io.assent.coordinator.security;
 
+import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.api.HostNames;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +28,29 @@ public class AllowedEndpoints {
     /** A longer URL is judged each time, so that what is remembered stays small. */
     private static final int LONGEST_REMEMBERED = 1_024;
 
-    private final List<HostRule> rules;
+    /** A host or bracketed IPv6 address, followed by a port. */
+    private static final Pattern WITH_PORT = Pattern.compile("(?:([^:]+)|\\[(.+)]):([0-9]{1,5})");
+
+    private final List<Rule> rules;
 
     /** Every commit names the same few URLs, and the rules never change. */
     private final Set<String> allowed = ConcurrentHashMap.newKeySet();
+
+    private record Rule(HostRule host, @Nullable Integer port) {
+
+        static Rule parse(String text) {
+            Matcher parts = WITH_PORT.matcher(text.strip());
+            return parts.matches()
+                    ? new Rule(
+                            HostRule.parse(Objects.requireNonNullElse(parts.group(1), parts.group(2))),
+                            Integer.valueOf(parts.group(3)))
+                    : new Rule(HostRule.parse(text), null);
+        }
+
+        boolean allows(String name, int actualPort) {
+            return host.allows(name) && (port == null || port == actualPort);
+        }
+    }
 
     /** Why a URL is refused. */
     public enum Refusal {
@@ -51,7 +74,19 @@ public class AllowedEndpoints {
      * @throws IllegalArgumentException when a rule cannot be read
      */
     public AllowedEndpoints(List<String> rules) {
-        this.rules = rules.stream().map(HostRule::parse).toList();
+        this.rules = rules.stream().map(Rule::parse).toList();
+    }
+
+    /** Returns the list that a property configures, or throws {@link StartupRefusedException} if it is not valid. */
+    static AllowedEndpoints of(String property, List<String> rules) {
+        try {
+            return new AllowedEndpoints(rules);
+        } catch (IllegalArgumentException e) {
+            throw new StartupRefusedException(
+                    property + " cannot be read: " + e.getMessage() + ".",
+                    "Use host names, patterns with *, IP addresses, or ranges such as 10.1.0.0/16, each with an"
+                            + " optional :port.");
+        }
     }
 
     /** Loopback only. */
@@ -99,7 +134,8 @@ public class AllowedEndpoints {
         if (uri.getRawUserInfo() != null || uri.getRawFragment() != null) {
             return refused(Refusal.NOT_ALLOWED, "must have neither user info nor a fragment");
         }
-        return allows(host)
+        int defaultPort = scheme.equals("https") ? 443 : 80;
+        return allows(host, uri.getPort() < 0 ? defaultPort : uri.getPort())
                 ? Optional.empty()
                 : refused(
                         Refusal.NOT_ALLOWED,
@@ -107,13 +143,9 @@ public class AllowedEndpoints {
                                 + " assent.delivery.allowed-hosts");
     }
 
-    private boolean allows(@Nullable String host) {
-        String name = String.valueOf(host).toLowerCase(Locale.ROOT);
-        if (name.startsWith("[")) {
-            name = name.substring(1, name.length() - 1);
-        }
-        String bare = name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
-        return rules.stream().anyMatch(rule -> rule.allows(bare));
+    private boolean allows(String host, int port) {
+        String name = HostRule.normalize(host);
+        return rules.stream().anyMatch(rule -> rule.allows(name, port));
     }
 
     private static Optional<Refused> refused(Refusal kind, String sentence) {

@@ -1,17 +1,19 @@
 package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.protocol.api.Sha256;
-import java.nio.file.Path;
+import io.assent.transport.BearerToken;
+import io.assent.transport.RotatingSecret;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.ssl.SslBundles;
 
 /** Tells by its secret, its token or its certificate who calls. Safe for use by several threads. */
 public final class Callers {
@@ -21,7 +23,7 @@ public final class Callers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Callers.class);
 
-    private final @Nullable BearerToken shared;
+    private final @Nullable RotatingSecret shared;
     private final List<Client> clients;
     private final @Nullable JwtCallers tokens;
 
@@ -33,15 +35,15 @@ public final class Callers {
      */
     record Client(
             Caller caller,
-            @Nullable ClientSecrets secrets,
+            @Nullable RotatingSecret secrets,
             @Nullable X500Principal certificate) {
 
         List<BearerToken> bearerTokens() {
-            return secrets == null ? List.of() : secrets.current();
+            return secrets == null ? List.of() : secrets.values();
         }
     }
 
-    private Callers(@Nullable BearerToken shared, List<Client> clients, @Nullable JwtCallers tokens) {
+    private Callers(@Nullable RotatingSecret shared, List<Client> clients, @Nullable JwtCallers tokens) {
         this.shared = shared;
         this.clients = List.copyOf(clients);
         this.tokens = tokens;
@@ -52,20 +54,21 @@ public final class Callers {
      *
      * @throws StartupRefusedException when a secret is too weak, unreadable or given twice, or a client is described wrongly
      */
-    public static Callers of(SecurityProperties properties) {
-        return of(properties, System::nanoTime);
+    public static Callers of(SecurityProperties properties, SslBundles bundles) {
+        return of(properties, bundles, System::nanoTime);
     }
 
-    static Callers of(SecurityProperties properties, LongSupplier nanos) {
-        BearerToken shared = shared(properties);
+    static Callers of(SecurityProperties properties, SslBundles bundles, LongSupplier nanos) {
+        RotatingSecret shared =
+                Secrets.read("assent.security.secret", properties.secret(), properties.secretFile(), nanos);
         List<Client> clients = ClientReader.read(properties.clients(), nanos);
         List<BearerToken> seen = new ArrayList<>();
         if (shared != null) {
-            seen.add(shared);
+            seen.addAll(shared.values());
         }
         for (Client client : clients) {
             for (BearerToken token : client.bearerTokens()) {
-                if (seen.stream().anyMatch(token::isSame)) {
+                if (seen.stream().anyMatch(token::matches)) {
                     throw new StartupRefusedException(
                             "The client \"" + client.caller().name()
                                     + "\" of assent.security.clients has a secret that is"
@@ -82,21 +85,7 @@ public final class Callers {
                     "Name the operators in assent.security.clients or by assent.security.jwt, and set no"
                             + " assent.security.secret.");
         }
-        return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt));
-    }
-
-    private static @Nullable BearerToken shared(SecurityProperties properties) {
-        String given = properties.secret();
-        Path file = properties.secretFile();
-        if (given == null && file == null) {
-            return null;
-        }
-        if (given != null && file != null) {
-            throw new StartupRefusedException(
-                    "assent.security.secret and assent.security.secret-file are both set.", "Keep one of them.");
-        }
-        String text = file == null ? String.valueOf(given) : ClientSecrets.read(file, "assent.security.secret-file");
-        return BearerToken.of(text.strip(), "The shared secret (assent.security.secret or -file)");
+        return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt, bundles));
     }
 
     /** Whether whoever calls needs a secret. */
@@ -116,19 +105,21 @@ public final class Callers {
         if (!needSecret()) {
             return Caller.ANYBODY;
         }
-        String offered = BearerToken.textOf(authorization);
+        BearerToken offered = BearerToken.fromHeader(authorization);
         if (offered == null) {
             return null;
         }
-        Caller known = identifyBySecret(Sha256.of(offered));
-        return known == null && tokens != null && JwtCallers.isToken(offered) ? tokens.identify(offered) : known;
+        Caller known = identifyBySecret(offered);
+        return known == null && tokens != null && JwtCallers.isToken(offered.text())
+                ? tokens.identify(offered.text())
+                : known;
     }
 
-    private @Nullable Caller identifyBySecret(byte[] offered) {
-        Caller found = shared != null && shared.isOffered(offered) ? Caller.SHARED : null;
+    private @Nullable Caller identifyBySecret(BearerToken offered) {
+        Caller found = shared != null && shared.accepts(offered) ? Caller.SHARED : null;
         for (Client client : clients) {
             for (BearerToken token : client.bearerTokens()) {
-                if (token.isOffered(offered)) {
+                if (token.matches(offered)) {
                     // Files may have become alike since the start.
                     if (found != null && !found.equals(client.caller())) {
                         LOG.warn(
@@ -165,14 +156,30 @@ public final class Callers {
                 .orElse(null);
     }
 
-    /** The value of an Authorization header with the shared secret, if there is one. */
-    Optional<String> sharedAuthorization() {
-        return Optional.ofNullable(shared).map(BearerToken::authorization);
+    @Nullable
+    RotatingSecret sharedSecret() {
+        return shared;
+    }
+
+    /** Returns whether the token is the shared secret or a client's secret. */
+    boolean accepts(BearerToken token) {
+        return shared != null && shared.accepts(token)
+                || clients.stream()
+                        .flatMap(client -> client.bearerTokens().stream())
+                        .anyMatch(token::matches);
+    }
+
+    /** Returns whether a caller with limited permissions can make this node send a request to an endpoint. */
+    boolean limitedCallersNameEndpoints() {
+        Stream<Role> ofClients = clients.stream().flatMap(client -> client.caller().roles().stream());
+        return Stream.concat(ofClients, tokens == null ? Stream.empty() : tokens.possibleRoles().stream())
+                .anyMatch(role -> role != Role.OPERATOR && role != Role.VIEWER);
     }
 
     /** The value of an Authorization header that other nodes take, if there is one. */
     Optional<String> nodeAuthorization() {
-        return sharedAuthorization()
+        return Optional.ofNullable(shared)
+                .map(secret -> secret.primary().authorization())
                 .or(() -> clients.stream()
                         .filter(client -> client.caller().is(Role.NODE))
                         .flatMap(client -> client.bearerTokens().stream())

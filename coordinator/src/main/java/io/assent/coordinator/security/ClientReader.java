@@ -2,6 +2,7 @@ package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.Member;
+import io.assent.transport.RotatingSecret;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -37,12 +38,15 @@ final class ClientReader {
                     setting + ".name is \"" + name + "\", as that of an earlier client.",
                     "Give each client a name of its own. One client may have two secrets.");
             checkRights(client, setting);
+            RotatingSecret secret = Secrets.read(setting + ".secret", client.secret(), client.secretFile(), nanos);
+            require(
+                    secret != null || client.certificate() != null,
+                    setting + " has no secret.",
+                    "Set " + setting + ".secret, " + setting + ".secret-file or " + setting + ".certificate.");
             Set<Role> roles = EnumSet.copyOf(client.roles());
             clients.add(new Callers.Client(
                     Caller.client(name, roles, Set.copyOf(client.participants())),
-                    client.certificate() != null && client.secret() == null && client.secretFile() == null
-                            ? null
-                            : ClientSecrets.of(setting, client.secret(), client.secretFile(), nanos),
+                    secret,
                     certificate(client.certificate(), setting, certificates)));
         }
         return clients;

@@ -2,70 +2,87 @@ package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.api.Headers;
+import io.assent.transport.BearerToken;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
-/** What this node shows to those whom it calls. Secrets that are read again count at once. */
+/** The credentials that this node sends to participants and to other nodes. */
 public final class Credentials {
 
-    /** More participants than this behind one endpoint would make a header that servers refuse. */
-    private static final int MOST_SIGNED = 32;
+    /** More signatures than this would exceed the 8 KB that servers commonly allow for headers. */
+    private static final int MAX_SIGNED_PARTICIPANTS = 32;
 
     private final Callers callers;
-    private final Optional<String> participantSecret;
+    private final @Nullable ParticipantSecret participantSecret;
+    private final ParticipantHosts participantHosts;
     private final SigningKey signingKey = new SigningKey(InstantSource.system());
 
-    private Credentials(Callers callers, Optional<String> participantSecret) {
+    private Credentials(
+            Callers callers, @Nullable ParticipantSecret participantSecret, ParticipantHosts participantHosts) {
         this.callers = callers;
         this.participantSecret = participantSecret;
+        this.participantHosts = participantHosts;
     }
 
-    /** Those of a node that demands no secret, and has none. */
+    /** Returns the credentials of a node without secrets. */
     public static Credentials none() {
-        return new Credentials(Callers.ALL, Optional.empty());
+        return new Credentials(Callers.ALL, null, new ParticipantHosts(Map.of()));
     }
 
     /**
-     * Those of the settings.
+     * Returns the configured credentials.
      *
-     * @throws StartupRefusedException when the secret for participants is too weak
+     * @throws StartupRefusedException if the participant secret or a host rule is not valid
      */
     public static Credentials of(SecurityProperties properties, Callers callers) {
-        String own = properties.participantSecret();
         return new Credentials(
                 callers,
-                own == null
-                        ? callers.sharedAuthorization()
-                        : Optional.of(BearerToken.of(own.strip(), "The secret of assent.security.participant-secret")
-                                .authorization()));
+                ParticipantSecret.of(properties, callers),
+                new ParticipantHosts(properties.participantHosts()));
     }
 
     /**
-     * What requests to participants carry: the secret, if there is one, and a signature for each of them.
+     * Returns the headers that authenticate a request to an endpoint. A participant that is pinned to other hosts gets
+     * no signature, because the log may hold endpoints from before the pin was configured.
      *
-     * @param participants to which a request brings messages
-     * @return header fields by name
+     * @param participants the addressees of the request's messages
      */
-    public Map<String, String> forParticipants(Collection<String> participants) {
+    public Map<String, String> forParticipants(String endpoint, Collection<String> participants) {
         Map<String, String> headers = new TreeMap<>();
-        participantSecret.ifPresent(value -> headers.put(HttpHeaders.AUTHORIZATION, value));
-        String signatures = participants.stream()
+        BearerToken secret = participantSecret == null ? null : participantSecret.tokenFor(endpoint);
+        if (secret != null) {
+            headers.put(HttpHeaders.AUTHORIZATION, secret.authorization());
+        }
+        List<String> signed = participants.stream()
                 .distinct()
-                .limit(MOST_SIGNED)
-                .map(participant -> signingKey.signatureFor(participant).toString())
-                .collect(Collectors.joining(" "));
-        if (!signatures.isEmpty()) {
-            headers.put(Headers.COORDINATOR_SIGNATURE, signatures);
+                .filter(participant -> participantHosts.permits(participant, endpoint))
+                .limit(MAX_SIGNED_PARTICIPANTS)
+                .toList();
+        if (!signed.isEmpty()) {
+            headers.put(Headers.ENDPOINT_SIGNATURE, signatures(signed, endpoint));
+            headers.put(Headers.COORDINATOR_SIGNATURE, signatures(signed, null));
         }
         return headers;
     }
 
-    /** The key of these signatures. */
+    private String signatures(List<String> participants, @Nullable String endpoint) {
+        return participants.stream()
+                .map(participant ->
+                        signingKey.signatureFor(participant, endpoint).toString())
+                .collect(Collectors.joining(" "));
+    }
+
+    public ParticipantHosts participantHosts() {
+        return participantHosts;
+    }
+
     public SigningKey signingKey() {
         return signingKey;
     }

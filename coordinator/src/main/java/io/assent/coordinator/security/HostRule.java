@@ -8,17 +8,25 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** One rule of the allow-list of endpoints. */
+/** A rule that matches the host of a URL. */
 sealed interface HostRule {
 
     /** Whether the rule allows a host: a lower-case name, or an IP address in its usual notation. */
     boolean allows(String host);
 
-    /** A name, or a pattern in which {@code *} stands for any run of characters. */
+    /** A host name, or a pattern with wildcards. */
     record Name(Pattern pattern) implements HostRule {
         @Override
         public boolean allows(String host) {
             return pattern.matcher(host).matches();
+        }
+    }
+
+    /** A numeric pattern such as {@code 10.1.*}, which matches IP addresses and never a name. */
+    record AddressPattern(Pattern pattern) implements HostRule {
+        @Override
+        public boolean allows(String host) {
+            return pattern.matcher(host).matches() && IpAddresses.parse(host).isPresent();
         }
     }
 
@@ -54,8 +62,29 @@ sealed interface HostRule {
         if (!rule.matches("[a-z0-9._*-]+")) {
             throw new IllegalArgumentException("\"" + text + "\" is no host name, pattern, address or CIDR range");
         }
-        String regex = Stream.of(rule.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*"));
-        return new Name(Pattern.compile(regex));
+        if (rule.equals("*")) {
+            return new Name(Pattern.compile(".*"));
+        }
+        if (rule.matches("[0-9.*]+") && rule.contains("*")) {
+            return new AddressPattern(Pattern.compile(regex(rule, "[0-9.]*")));
+        }
+        // A wildcard in the last label must not span dots: "bank-*" would match bank-x.example.com, in any domain.
+        int lastLabel = rule.lastIndexOf('.') + 1;
+        return new Name(
+                Pattern.compile(regex(rule.substring(0, lastLabel), ".*") + regex(rule.substring(lastLabel), "[^.]*")));
+    }
+
+    /** Returns the host of a URL in lower case, without brackets or a trailing dot. */
+    static String normalize(String host) {
+        String name = host.toLowerCase(Locale.ROOT);
+        if (name.startsWith("[") && name.endsWith("]")) {
+            return name.substring(1, name.length() - 1);
+        }
+        return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
+    }
+
+    private static String regex(String pattern, String wildcard) {
+        return Stream.of(pattern.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(wildcard));
     }
 
     private static int prefix(String text, int longest) {

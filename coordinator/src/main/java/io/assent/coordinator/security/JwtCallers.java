@@ -1,6 +1,7 @@
 package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.transport.Tls;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -10,19 +11,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.http.HttpStatus;
-import org.springframework.security.oauth2.core.DelegatingOAuth2TokenValidator;
 import org.springframework.security.oauth2.jose.jws.SignatureAlgorithm;
 import org.springframework.security.oauth2.jwt.BadJwtException;
 import org.springframework.security.oauth2.jwt.Jwt;
-import org.springframework.security.oauth2.jwt.JwtClaimNames;
-import org.springframework.security.oauth2.jwt.JwtClaimValidator;
+import org.springframework.security.oauth2.jwt.JwtAudienceValidator;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
-import org.springframework.security.oauth2.jwt.JwtDecoderInitializationException;
 import org.springframework.security.oauth2.jwt.JwtException;
+import org.springframework.security.oauth2.jwt.JwtIssuerValidator;
+import org.springframework.security.oauth2.jwt.JwtTimestampValidator;
+import org.springframework.security.oauth2.jwt.JwtTypeValidator;
 import org.springframework.security.oauth2.jwt.JwtValidators;
 import org.springframework.security.oauth2.jwt.NimbusJwtDecoder;
-import org.springframework.security.oauth2.jwt.SupplierJwtDecoder;
 import org.springframework.web.server.ResponseStatusException;
 
 /** Tells by a JSON Web Token (RFC 7519) who calls. Safe for use by several threads. */
@@ -47,7 +48,7 @@ final class JwtCallers {
      *
      * @throws StartupRefusedException when the settings would let in tokens that are not for this cluster
      */
-    static JwtCallers of(SecurityProperties.Jwt settings) {
+    static JwtCallers of(SecurityProperties.Jwt settings, SslBundles bundles) {
         String issuer = settings.issuerUri();
         String audience = settings.audience();
         if (issuer == null || audience == null) {
@@ -55,19 +56,24 @@ final class JwtCallers {
                     "assent.security.jwt has no " + (issuer == null ? "issuer-uri." : "audience."),
                     "Set both: without them, tokens that were given out for other programs would open this one.");
         }
-        return new JwtCallers(settings, new SupplierJwtDecoder(() -> {
-            String keys = settings.jwkSetUri();
-            NimbusJwtDecoder decoder = keys == null
-                    ? NimbusJwtDecoder.withIssuerLocation(issuer).build()
-                    : NimbusJwtDecoder.withJwkSetUri(keys)
-                            .jwsAlgorithms(all -> all.addAll(List.of(SignatureAlgorithm.values())))
-                            .build();
-            decoder.setJwtValidator(new DelegatingOAuth2TokenValidator<>(
-                    JwtValidators.createDefaultWithIssuer(issuer),
-                    new JwtClaimValidator<Collection<String>>(
-                            JwtClaimNames.AUD, named -> named != null && named.contains(audience))));
-            return decoder;
-        }));
+        Tls tls = Tls.of("assent.security.jwt.ssl-bundle", settings.sslBundle(), bundles);
+        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, settings, tls))
+                .jwsAlgorithms(all -> all.addAll(List.of(SignatureAlgorithm.values())))
+                .build();
+        JwtTimestampValidator timestamps = new JwtTimestampValidator();
+        timestamps.setAllowEmptyExpiryClaim(false);
+        JwtTypeValidator types = new JwtTypeValidator("JWT", "at+jwt", "application/at+jwt");
+        types.setAllowEmpty(true);
+        decoder.setJwtValidator(JwtValidators.createDefaultWithValidators(
+                List.of(timestamps, types, new JwtIssuerValidator(issuer), new JwtAudienceValidator(audience))));
+        return new JwtCallers(settings, decoder);
+    }
+
+    /** Returns the roles that a token can grant. */
+    Collection<Role> possibleRoles() {
+        return settings.roles().isEmpty()
+                ? List.of(Role.values())
+                : settings.roles().values();
     }
 
     /** Whether a text has the form of a token. */
@@ -88,10 +94,11 @@ final class JwtCallers {
         } catch (BadJwtException e) {
             throw AccessRefusedException.unauthenticated("The JSON Web Token is refused: " + e.getMessage()
                     + ". Send one that its issuer has just given out.");
-        } catch (JwtException | JwtDecoderInitializationException e) {
+        } catch (JwtException e) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    "The keys of " + settings.issuerUri() + " cannot be read now, and so no token be checked.",
+                    "The keys of " + settings.issuerUri()
+                            + " are unavailable, so the token cannot be verified. Retry later.",
                     e);
         }
         Object given = claim(jwt.getClaims(), settings.nameClaim());

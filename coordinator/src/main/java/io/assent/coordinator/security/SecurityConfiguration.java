@@ -1,6 +1,7 @@
 package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.server.autoconfigure.ServerProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -12,8 +13,8 @@ class SecurityConfiguration {
 
     /** Others are not served without a secret, unless the settings say so. */
     @Bean
-    Callers callers(SecurityProperties properties, ServerProperties server) {
-        Callers callers = Callers.of(properties);
+    Callers callers(SecurityProperties properties, ServerProperties server, SslBundles bundles) {
+        Callers callers = Callers.of(properties, bundles);
         if (!isLoopback(server) && !callers.needSecret() && !properties.open()) {
             throw new StartupRefusedException(
                     "The node would listen on " + address(server)
@@ -45,13 +46,7 @@ class SecurityConfiguration {
                     "Set assent.delivery.allowed-hosts to the names, patterns (*.bank.internal) or address ranges"
                             + " (10.1.0.0/16) of the participants.");
         }
-        try {
-            return new AllowedEndpoints(properties.allowedHosts());
-        } catch (IllegalArgumentException e) {
-            throw new StartupRefusedException(
-                    "assent.delivery.allowed-hosts cannot be read: " + e.getMessage() + ".",
-                    "Give names, patterns with *, IP addresses, or ranges such as 10.1.0.0/16.");
-        }
+        return AllowedEndpoints.of("assent.delivery.allowed-hosts", properties.allowedHosts());
     }
 
     private static boolean isLoopback(ServerProperties server) {

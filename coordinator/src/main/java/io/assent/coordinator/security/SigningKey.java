@@ -11,17 +11,15 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The key by which participants tell this process from others. Made anew at each start, and never stored. Safe for use by
- * several threads.
- */
+/** The key pair with which this node signs requests. It is generated at startup and never stored. Thread-safe. */
 public final class SigningKey {
 
     /** For so long a signature counts. A participant's clock may be wrong by half of it. */
     private static final Duration LIFE = Duration.ofHours(1);
 
-    /** How many participants have their signature kept; more than a cluster serves. */
+    /** The size of the signature cache, which is emptied when it is full. */
     private static final int MOST_KEPT = 10_000;
 
     private static final int ID_BYTES = 8;
@@ -29,9 +27,10 @@ public final class SigningKey {
     private final KeyPair pair;
     private final String id;
     private final InstantSource clock;
-    private final Map<String, CoordinatorSignature> kept = new ConcurrentHashMap<>();
+    private final Map<Addressee, CoordinatorSignature> kept = new ConcurrentHashMap<>();
 
-    /** A new key. */
+    private record Addressee(String participant, @Nullable String endpoint) {}
+
     SigningKey(InstantSource clock) {
         this.clock = clock;
         try {
@@ -55,10 +54,16 @@ public final class SigningKey {
         return Base64.getEncoder().encodeToString(pair.getPublic().getEncoded());
     }
 
-    /** What a participant takes as the word of a coordinator; made seldom, because it costs as much as a request. */
-    CoordinatorSignature signatureFor(String participant) {
+    /**
+     * Returns a signature with at least half of its lifetime left. Signing costs as much as a request, so signatures
+     * are cached.
+     *
+     * @param endpoint the URL to bind the signature to, or {@code null} for the unbound form
+     */
+    CoordinatorSignature signatureFor(String participant, @Nullable String endpoint) {
+        Addressee addressee = new Addressee(participant, endpoint);
         long now = clock.instant().getEpochSecond();
-        CoordinatorSignature known = kept.get(participant);
+        CoordinatorSignature known = kept.get(addressee);
         long left = known == null ? 0 : known.until() - now;
         if (known != null && left > LIFE.toSeconds() / 2 && left <= LIFE.toSeconds()) {
             return known;
@@ -66,8 +71,9 @@ public final class SigningKey {
         if (kept.size() >= MOST_KEPT) {
             kept.clear();
         }
-        CoordinatorSignature made = CoordinatorSignature.of(pair.getPrivate(), id, participant, now + LIFE.toSeconds());
-        kept.put(participant, made);
+        CoordinatorSignature made =
+                CoordinatorSignature.of(pair.getPrivate(), id, participant, endpoint, now + LIFE.toSeconds());
+        kept.put(addressee, made);
         return made;
     }
 

@@ -11,13 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import com.github.tomakehurst.wiremock.http.Fault;
-import io.assent.coordinator.security.Callers;
-import io.assent.coordinator.security.Credentials;
-import io.assent.coordinator.security.SecurityProperties;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.launcher.Ports;
 import io.assent.protocol.message.MessageForm;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -209,9 +206,8 @@ class FailureTest {
     @ExtendWith(OutputCaptureExtension.class)
     void theSecretIsSentAndNeverLogged(CapturedOutput output) {
         String secret = "0123456789abcdefghijklmnopqrstuvwxyz";
-        SecurityProperties settings = new SecurityProperties(secret, null, List.of(), null, null, false, false);
         station.close();
-        station = new Station(new DefaultSslBundleRegistry(), Credentials.of(settings, Callers.of(settings)));
+        station = new Station(new DefaultSslBundleRegistry(), TestSecurity.credentials("secret=" + secret));
         participant.always(aResponse().withStatus(401));
         station.offer(participant, Mail.commit(1), listener);
         await().until(() -> listener.errors.size() >= 3);

@@ -3,22 +3,30 @@ package io.assent.coordinator.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 class CertificateTest {
 
@@ -29,7 +37,7 @@ class CertificateTest {
 
     @Test
     void nodesHearEachOtherByCertificateAndNobodyElse() throws Exception {
-        SslBundle certificates = selfSigned();
+        Tls certificates = Tls.of("assent.raft.ssl-bundle", selfSigned("node"));
         try (LogCluster cluster = new LogCluster(directory, 3, 1, Map.of(), certificates).startAll()) {
             Recorder.Applied applied = cluster.commit(0, Records.founded());
             cluster.awaitSameState(0, applied.index());
@@ -50,8 +58,49 @@ class CertificateTest {
         }
     }
 
-    private SslBundle selfSigned() throws IOException, InterruptedException {
-        Path store = directory.resolve("nodes.p12");
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void newConnectionsUseTheRenewedBundle(CapturedOutput output) throws Exception {
+        SslBundle expiring = selfSigned("expiring");
+        SslBundle renewed = selfSigned("renewed");
+        DefaultSslBundleRegistry bundles = new DefaultSslBundleRegistry("nodes", expiring);
+        Tls tls = Tls.of("assent.raft.ssl-bundle", "nodes", bundles);
+        try (LogCluster cluster = new LogCluster(directory, 1, 1, Map.of(), tls).startAll()) {
+            listGroups(cluster, expiring, expiring);
+
+            bundles.updateBundle("nodes", renewed);
+
+            listGroups(cluster, renewed, renewed);
+            assertThatThrownBy(() -> listGroups(cluster, expiring, renewed)).hasMessageContaining("UNAVAILABLE");
+            assertThat(output).contains("The TLS handshake with the owner of the certificate \"CN=node\" failed");
+        }
+    }
+
+    private static void listGroups(LogCluster cluster, SslBundle keys, SslBundle trust) throws IOException {
+        Parameters parameters = new Parameters();
+        GrpcConfigKeys.TLS.setConf(
+                parameters,
+                new GrpcTlsConfig(
+                        keys.getManagers().getKeyManagers()[0],
+                        trust.getManagers().getTrustManagers()[0],
+                        true));
+        RaftPeer peer = RaftPeer.newBuilder()
+                .setId("n1")
+                .setAddress(cluster.peers().getFirst().address())
+                .build();
+        try (RaftClient client = RaftClient.newBuilder()
+                .setProperties(new RaftProperties())
+                .setParameters(parameters)
+                .setRetryPolicy(RetryPolicies.noRetry())
+                .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
+                .build()) {
+            assertThat(client.getGroupManagementApi(peer.getId()).list().getGroupIds())
+                    .hasSize(1);
+        }
+    }
+
+    private SslBundle selfSigned(String file) throws IOException, InterruptedException {
+        Path store = directory.resolve(file + ".p12");
         Process keytool = new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),

@@ -8,6 +8,7 @@ import io.assent.coordinator.leader.Log.BatchId;
 import io.assent.launcher.Ports;
 import io.assent.protocol.state.GroupStateCodec;
 import io.assent.protocol.state.LogRecord;
+import io.assent.transport.Tls;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -26,7 +27,6 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
-import org.springframework.boot.ssl.SslBundle;
 
 /** Nodes with real engines in one process. */
 final class LogCluster implements AutoCloseable {
@@ -39,7 +39,7 @@ final class LogCluster implements AutoCloseable {
     private final List<Topology.Peer> peers;
     private final List<Topology.Group> groups;
     private final LogProperties properties;
-    private final @Nullable SslBundle certificates;
+    private final @Nullable Tls certificates;
     private final Map<Integer, Node> nodes = new HashMap<>();
 
     /** A running node. */
@@ -59,11 +59,7 @@ final class LogCluster implements AutoCloseable {
     }
 
     LogCluster(
-            Path directory,
-            int nodeCount,
-            int groupCount,
-            Map<String, String> settings,
-            @Nullable SslBundle certificates) {
+            Path directory, int nodeCount, int groupCount, Map<String, String> settings, @Nullable Tls certificates) {
         this.certificates = certificates;
         this.directory = directory;
         this.peers = IntStream.rangeClosed(1, nodeCount)

@@ -42,7 +42,8 @@ class ClusterLayoutTest {
                         10,
                         Duration.ofSeconds(1),
                         Duration.ofSeconds(1),
-                        10));
+                        10,
+                        null));
     }
 
     @ParameterizedTest

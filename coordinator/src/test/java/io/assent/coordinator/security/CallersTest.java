@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.transport.BearerToken;
+import io.assent.transport.RotatingSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -31,7 +34,7 @@ class CallersTest {
 
     private static SecurityProperties settings(
             @Nullable String secret, @Nullable Path file, SecurityProperties.Client... clients) {
-        return new SecurityProperties(secret, file, List.of(clients), null, null, false, false);
+        return TestSecurity.properties(secret, file, List.of(clients), null);
     }
 
     private static SecurityProperties.Client client(String name, @Nullable String secret, @Nullable Path file) {
@@ -39,7 +42,7 @@ class CallersTest {
     }
 
     private Callers callers(SecurityProperties.Client... clients) {
-        return Callers.of(settings(null, null, clients), nanos::get);
+        return Callers.of(settings(null, null, clients), new DefaultSslBundleRegistry(), nanos::get);
     }
 
     private static @Nullable String nameOf(@Nullable Caller caller) {
@@ -52,7 +55,7 @@ class CallersTest {
 
     @Test
     void whereThereIsNoSecretEverybodyMayDoEverything() {
-        Callers callers = Callers.of(settings(null, null));
+        Callers callers = TestSecurity.callers(settings(null, null));
 
         assertThat(callers.needSecret()).isFalse();
         assertThat(callers.identify(null)).isEqualTo(Caller.ANYBODY);
@@ -61,7 +64,7 @@ class CallersTest {
 
     @Test
     void whoeverKnowsTheSharedSecretMayDoEverything() {
-        Callers callers = Callers.of(settings(SECRET, null));
+        Callers callers = TestSecurity.callers(settings(SECRET, null));
 
         assertThat(callers.identify("Bearer " + SECRET)).isEqualTo(Caller.SHARED);
         assertThat(callers.identify("bearer  " + SECRET)).isEqualTo(Caller.SHARED);
@@ -78,7 +81,7 @@ class CallersTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "short", "0123456789abcdef0123456789abcde", "with space 0123456789abcdef0123456789"})
     void refusesToStartWithAWeakOneAndDoesNotShowIt(String weak) {
-        assertThatThrownBy(() -> Callers.of(settings(weak, null)))
+        assertThatThrownBy(() -> TestSecurity.callers(settings(weak, null)))
                 .isInstanceOf(StartupRefusedException.class)
                 .satisfies(e -> assertThat(weak.isEmpty() || !e.getMessage().contains(weak))
                         .isTrue());
@@ -88,10 +91,11 @@ class CallersTest {
     void readsTheSharedSecretFromAFile(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), SECRET + "\n");
 
-        assertThat(Callers.of(settings(null, file)).identify("Bearer " + SECRET))
+        assertThat(TestSecurity.callers(settings(null, file)).identify("Bearer " + SECRET))
                 .isEqualTo(Caller.SHARED);
-        assertThatThrownBy(() -> Callers.of(settings(SECRET, file))).isInstanceOf(StartupRefusedException.class);
-        assertThatThrownBy(() -> Callers.of(settings(null, directory.resolve("missing"))))
+        assertThatThrownBy(() -> TestSecurity.callers(settings(SECRET, file)))
+                .isInstanceOf(StartupRefusedException.class);
+        assertThatThrownBy(() -> TestSecurity.callers(settings(null, directory.resolve("missing"))))
                 .isInstanceOf(StartupRefusedException.class);
     }
 
@@ -116,12 +120,12 @@ class CallersTest {
         assertThat(who(callers, NEW))
                 .as("the file is not read for each request")
                 .isNull();
-        nanos.addAndGet(ClientSecrets.INTERVAL.toNanos());
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
 
         assertThat(who(callers, NEW)).isEqualTo("a");
         assertThat(who(callers, OLD)).isEqualTo("a");
         Files.writeString(file, NEW);
-        nanos.addAndGet(ClientSecrets.INTERVAL.toNanos());
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
         assertThat(who(callers, OLD)).isNull();
         assertThat(callers.nodeAuthorization()).contains("Bearer " + NEW);
     }
@@ -135,7 +139,7 @@ class CallersTest {
 
         for (String bad : new String[] {"", "hunter2"}) {
             Files.writeString(file, bad);
-            nanos.addAndGet(ClientSecrets.INTERVAL.toNanos());
+            nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
             assertThat(who(callers, OLD)).isEqualTo("a");
         }
 
@@ -151,22 +155,22 @@ class CallersTest {
         Callers callers = callers(client("a", null, file), client("b", SECRET, null));
 
         Files.writeString(file, SECRET);
-        nanos.addAndGet(ClientSecrets.INTERVAL.toNanos());
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
 
         assertThat(callers.identify("Bearer " + SECRET)).isNull();
         Files.writeString(file, NEW + "\n" + NEW);
-        nanos.addAndGet(ClientSecrets.INTERVAL.toNanos());
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
         assertThat(who(callers, NEW)).as("twice the same is harmless").isEqualTo("a");
     }
 
     @Test
     void participantsAreShownASecretThatGivesNoRightHere() {
-        SecurityProperties settings =
-                new SecurityProperties(null, null, List.of(client("nodes", NEW, null)), SECRET, null, false, false);
-        Callers callers = Callers.of(settings);
+        SecurityProperties settings = TestSecurity.properties(null, null, List.of(client("nodes", NEW, null)), SECRET);
+        Callers callers = TestSecurity.callers(settings);
         Credentials credentials = Credentials.of(settings, callers);
 
-        assertThat(credentials.forParticipants(List.of())).containsOnly(entry("Authorization", "Bearer " + SECRET));
+        assertThat(credentials.forParticipants("http://127.0.0.1/a", List.of()))
+                .containsOnly(entry("Authorization", "Bearer " + SECRET));
         assertThat(credentials.forNodes()).contains("Bearer " + NEW);
         assertThat(callers.identify("Bearer " + SECRET)).isNull();
     }
@@ -174,20 +178,36 @@ class CallersTest {
     @Test
     void withTheSharedSecretAloneEverybodyIsShownThatOne() {
         SecurityProperties settings = settings(SECRET, null);
-        Credentials credentials = Credentials.of(settings, Callers.of(settings));
+        Credentials credentials = Credentials.of(settings, TestSecurity.callers(settings));
 
-        assertThat(credentials.forParticipants(List.of())).containsOnly(entry("Authorization", "Bearer " + SECRET));
+        assertThat(credentials.forParticipants("http://127.0.0.1/a", List.of()))
+                .containsOnly(entry("Authorization", "Bearer " + SECRET));
         assertThat(credentials.forNodes()).contains("Bearer " + SECRET);
     }
 
     @Test
     void noSecretIsShownAsText() {
-        SecurityProperties settings =
-                new SecurityProperties(SECRET, null, List.of(client("a", NEW, null)), OLD, null, false, false);
+        SecurityProperties settings = TestSecurity.properties(SECRET, null, List.of(client("a", NEW, null)), OLD);
 
-        assertThat(settings.toString() + BearerToken.of(SECRET, "It")).doesNotContain(SECRET, NEW, OLD);
-        assertThat(Objects.requireNonNull(Callers.of(settings).identify("Bearer " + NEW))
+        assertThat(settings.toString() + BearerToken.of(SECRET)).doesNotContain(SECRET, NEW, OLD);
+        assertThat(Objects.requireNonNull(TestSecurity.callers(settings).identify("Bearer " + NEW))
                         .toString())
                 .doesNotContain(NEW);
+    }
+
+    @Test
+    void sharedSecretFileRotatesWithoutARestart(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("secret"), OLD);
+        Callers callers = Callers.of(settings(null, file), new DefaultSslBundleRegistry(), nanos::get);
+
+        Files.writeString(file, NEW + "\n" + OLD + "\n");
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
+        assertThat(callers.identify("Bearer " + OLD)).isEqualTo(Caller.SHARED);
+        assertThat(callers.identify("Bearer " + NEW)).isEqualTo(Caller.SHARED);
+        assertThat(callers.nodeAuthorization()).contains("Bearer " + NEW);
+
+        Files.writeString(file, NEW);
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
+        assertThat(callers.identify("Bearer " + OLD)).isNull();
     }
 }

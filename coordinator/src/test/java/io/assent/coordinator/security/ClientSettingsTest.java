@@ -27,9 +27,8 @@ class ClientSettingsTest {
     }
 
     private static void assertRefused(String sentence, String action, SecurityProperties.Client client) {
-        var settings =
-                new SecurityProperties("shared-" + SECRET, null, List.of(GOOD, client), null, null, false, false);
-        assertThatThrownBy(() -> Callers.of(settings))
+        var settings = TestSecurity.properties("shared-" + SECRET, null, List.of(GOOD, client), null);
+        assertThatThrownBy(() -> TestSecurity.callers(settings))
                 .isInstanceOfSatisfying(
                         StartupRefusedException.class,
                         refusal -> assertThat(refusal.action()).contains(action))
@@ -54,7 +53,7 @@ class ClientSettingsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "short | A secret of assent.security.clients[1].secret has 5 characters",
+                "short | A secret in assent.security.clients[1].secret has 5 characters",
                 "one two | has 3 characters",
                 "bank-0123456789abcdef0123456789abcdef | also that of another client",
                 "shared-0123456789abcdef0123456789abcdef | also that of another client, or assent.security.secret"
@@ -69,8 +68,8 @@ class ClientSettingsTest {
         assertRefused("clients[1].secret has 3 secrets", "or two", client("shop", three));
         assertRefused("clients[1] has no secret", "clients[1].secret-file", client("shop", null));
         assertRefused(
-                "clients[1] has both",
-                "either",
+                "clients[1].secret-file are both set",
+                "Remove one",
                 new SecurityProperties.Client(
                         "shop", "a-" + SECRET, Path.of("x"), null, List.of(Role.NODE), List.of()));
         assertRefused(
@@ -90,9 +89,10 @@ class ClientSettingsTest {
 
     @Test
     void coordinatorsOfAClusterNeedOneForThemselves() {
-        var settings = new SecurityProperties(null, null, List.of(GOOD), null, null, false, false);
+        var settings = TestSecurity.properties(null, null, List.of(GOOD), null);
 
-        assertThatThrownBy(() -> Credentials.of(settings, Callers.of(settings)).requireForNodes())
+        assertThatThrownBy(() ->
+                        Credentials.of(settings, TestSecurity.callers(settings)).requireForNodes())
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("no client of assent.security.clients has the role NODE");
         Credentials.none().requireForNodes();
@@ -100,9 +100,9 @@ class ClientSettingsTest {
 
     @Test
     void theSecretForParticipantsIsLongToo() {
-        var settings = new SecurityProperties(null, null, List.of(), "hunter2", null, false, false);
+        var settings = TestSecurity.properties(null, null, List.of(), "hunter2");
 
-        assertThatThrownBy(() -> Credentials.of(settings, Callers.of(settings)))
+        assertThatThrownBy(() -> Credentials.of(settings, TestSecurity.callers(settings)))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("assent.security.participant-secret has 7 characters");
     }

@@ -16,20 +16,22 @@ import org.junit.jupiter.api.Test;
 /** What participants are shown so that they know a coordinator. */
 class SigningKeyTest {
 
+    private static final String ENDPOINT = "https://bank-a/assent/v1/branches";
+
     private final AtomicLong now = new AtomicLong(1_800_000_000L);
     private final SigningKey key = new SigningKey(() -> Instant.ofEpochSecond(now.get()));
 
     @Test
     void aSignatureIsRenewedLongBeforeItIsOver() {
-        CoordinatorSignature first = key.signatureFor("bank-a");
+        CoordinatorSignature first = key.signatureFor("bank-a", ENDPOINT);
         now.addAndGet(1_000);
-        assertThat(key.signatureFor("bank-a")).isSameAs(first);
+        assertThat(key.signatureFor("bank-a", ENDPOINT)).isSameAs(first);
 
         now.addAndGet(1_000);
-        assertThat(key.signatureFor("bank-a").until()).isEqualTo(now.get() + 3_600);
+        assertThat(key.signatureFor("bank-a", ENDPOINT).until()).isEqualTo(now.get() + 3_600);
 
         now.addAndGet(-100_000);
-        assertThat(key.signatureFor("bank-a").until())
+        assertThat(key.signatureFor("bank-a", ENDPOINT).until())
                 .as("after the clock was set back")
                 .isEqualTo(now.get() + 3_600);
     }
@@ -37,18 +39,27 @@ class SigningKeyTest {
     @Test
     void whoeverHasThePublicKeyCanCheckTheHeaderOfARequest() throws Exception {
         Credentials credentials = Credentials.none();
-        Map<String, String> headers = credentials.forParticipants(List.of("bank-a", "bank-b", "bank-a"));
+        Map<String, String> headers = credentials.forParticipants(ENDPOINT, List.of("bank-a", "bank-b", "bank-a"));
 
         String[] signatures =
                 String.valueOf(headers.get("Assent-Coordinator-Signature")).split(" ");
         PublicKey published = KeyFactory.getInstance("Ed25519")
                 .generatePublic(new X509EncodedKeySpec(
                         Base64.getDecoder().decode(credentials.signingKey().publicKey())));
-        assertThat(headers).hasSize(1);
+        assertThat(headers).hasSize(2);
         assertThat(signatures).hasSize(2);
         CoordinatorSignature first = CoordinatorSignature.parse(signatures[0]).orElseThrow();
         assertThat(first.keyId()).isEqualTo(credentials.signingKey().id());
         assertThat(first.isValid(published, "bank-a")).isTrue();
         assertThat(first.isValid(published, "bank-b")).isFalse();
+
+        CoordinatorSignature bound = CoordinatorSignature.parse(
+                        String.valueOf(headers.get("Assent-Endpoint-Signature")).split(" ", -1)[0])
+                .orElseThrow();
+        assertThat(bound.isValid(published, "bank-a", ENDPOINT)).isTrue();
+        assertThat(bound.isValid(published, "bank-b", ENDPOINT)).isFalse();
+        assertThat(bound.isValid(published, "bank-a", "https://shop/assent/v1/branches"))
+                .isFalse();
+        assertThat(bound.isValid(published, "bank-a")).isFalse();
     }
 }

@@ -3,6 +3,7 @@ package io.assent.coordinator.paxos.network;
 import io.assent.coordinator.delivery.BoundedBody;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.security.Credentials;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -38,16 +39,17 @@ public final class NodeClient implements DisposableBean {
     private static final int NO_CONTENT = 204;
 
     private final Credentials credentials;
+    private final Tls tls;
     private final HttpClient http;
 
-    NodeClient(ClusterProperties properties, Credentials credentials) {
+    NodeClient(ClusterProperties properties, Credentials credentials, Tls tls) {
         if (properties.nodes().size() > 1) {
             credentials.requireForNodes();
         }
         this.credentials = credentials;
-        this.http = HttpClient.newBuilder()
+        this.tls = tls;
+        this.http = tls.httpClient()
                 .version(HttpClient.Version.HTTP_1_1)
-                .followRedirects(HttpClient.Redirect.NEVER)
                 .connectTimeout(properties.connectTimeout())
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .build();
@@ -83,7 +85,8 @@ public final class NodeClient implements DisposableBean {
 
     private CompletableFuture<byte[]> send(String url, String path, HttpRequest.Builder request) {
         try {
-            request.uri(URI.create(url + path))
+            URI target = URI.create(url + path);
+            request.uri(target)
                     .timeout(PATIENCE)
                     .header("Accept", "application/json")
                     .header("User-Agent", "assent-coordinator");
@@ -93,7 +96,10 @@ public final class NodeClient implements DisposableBean {
             // The client's own time limit ends with the headers; this one holds for the body too.
             return exchange.copy()
                     .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
-                    .whenComplete((response, failure) -> exchange.cancel(true))
+                    .whenComplete((response, failure) -> {
+                        exchange.cancel(true);
+                        tls.logIfHandshakeFailed(target, failure);
+                    })
                     .thenCompose(NodeClient::bodyOf);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(new IOException("No URL that can be called: " + url, e));

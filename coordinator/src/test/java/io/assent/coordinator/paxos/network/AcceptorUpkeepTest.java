@@ -20,6 +20,7 @@ import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.BirthMark;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
+import io.assent.transport.Tls;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,9 +64,10 @@ class AcceptorUpkeepTest {
                 1024,
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(10),
-                2048);
+                2048,
+                null);
         NodeProperties node = new NodeProperties("n1", data);
-        client = new NodeClient(cluster, Credentials.none());
+        client = new NodeClient(cluster, Credentials.none(), Tls.jvmDefault("unused"));
         acceptors = new OwnAcceptors(
                 new ClusterLayout(node, cluster),
                 node,

@@ -21,6 +21,7 @@ import io.assent.protocol.paxoscommit.RegistrarValue;
 import io.assent.protocol.paxoscommit.RegistrarValue.Address;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.Horizon;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,8 +69,9 @@ class AcceptorWireTest {
         node.start();
         Duration second = Duration.ofSeconds(1);
         client = new NodeClient(
-                new ClusterProperties(List.of(), null, null, 1, 1, second, 1024, second, second, 2048),
-                Credentials.none());
+                new ClusterProperties(List.of(), null, null, 1, 1, second, 1024, second, second, 2048, null),
+                Credentials.none(),
+                Tls.jvmDefault("unused"));
     }
 
     @AfterEach

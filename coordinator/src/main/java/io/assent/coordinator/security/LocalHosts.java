@@ -1,0 +1,64 @@
+package io.assent.coordinator.security;
+
+import jakarta.servlet.http.HttpServletRequest;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Collection;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+
+/**
+ * Protects a node without a secret from web pages. A browser on the same machine can reach the loopback interface,
+ * either with a cross-origin request or under a foreign name that resolves to it (DNS rebinding).
+ */
+public final class LocalHosts {
+
+    private static final String REMEDY = " To serve other callers, set assent.security.secret, or set"
+            + " assent.security.open=true if a proxy in front of this coordinator authenticates them.";
+
+    private final Set<String> names;
+
+    /** Accepts these configured host names in addition to localhost and the loopback addresses. */
+    public LocalHosts(Collection<String> names) {
+        this.names = names.stream().map(HostRule::normalize).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Throws {@link AccessRefusedException} if the request is addressed to a foreign host or has a foreign origin. */
+    void require(HttpServletRequest request) {
+        if (!contains(request.getServerName())) {
+            throw AccessRefusedException.forbidden("A coordinator without a secret serves only localhost, loopback"
+                    + " addresses and the hosts in assent.cluster.nodes. The Host header names another host." + REMEDY);
+        }
+        String origin = request.getHeader(HttpHeaders.ORIGIN);
+        if (origin != null && !contains(hostOf(origin))) {
+            throw AccessRefusedException.forbidden("A coordinator without a secret rejects requests from web pages on"
+                    + " other hosts. The Origin header names another host." + REMEDY);
+        }
+    }
+
+    /** Returns whether the host of a URL or header names this machine. */
+    public boolean contains(@Nullable String host) {
+        if (host == null) {
+            return false;
+        }
+        String name = HostRule.normalize(host);
+        return name.equals("127.0.0.1")
+                || name.equals("localhost")
+                || name.endsWith(".localhost")
+                || names.contains(name)
+                || IpAddresses.parse(name)
+                        .filter(InetAddress::isLoopbackAddress)
+                        .isPresent();
+    }
+
+    private static @Nullable String hostOf(String origin) {
+        try {
+            return new URI(origin).getHost();
+        } catch (URISyntaxException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.assent.coordinator.security;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** The hosts to which an operator has pinned participant IDs. An ID that is not pinned may use any allowed host. */
+public final class ParticipantHosts {
+
+    private static final String PROPERTY = "assent.security.participant-hosts";
+    private static final Pattern PUNCTUATION = Pattern.compile("[._-]");
+
+    private final Map<String, AllowedEndpoints> byId = new HashMap<>();
+
+    /** An environment variable loses the case and punctuation of an ID. Its pin must apply all the same. */
+    private final Map<String, AllowedEndpoints> byRelaxedId = new HashMap<>();
+
+    ParticipantHosts(Map<String, List<String>> pins) {
+        new TreeMap<>(pins).forEach((id, hosts) -> {
+            AllowedEndpoints endpoints = AllowedEndpoints.of(PROPERTY + "." + id, hosts);
+            byId.put(id, endpoints);
+            byRelaxedId.put(relaxed(id), endpoints);
+        });
+    }
+
+    private static String relaxed(String id) {
+        return PUNCTUATION.matcher(id).replaceAll("").toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether the participant may be reached at the endpoint URL. */
+    public boolean permits(String participant, String endpoint) {
+        if (byId.isEmpty()) {
+            return true;
+        }
+        AllowedEndpoints pinned = byId.getOrDefault(participant, byRelaxedId.get(relaxed(participant)));
+        return pinned == null || pinned.refuses(endpoint).isEmpty();
+    }
+}
