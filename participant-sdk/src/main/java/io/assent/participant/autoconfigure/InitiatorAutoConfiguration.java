@@ -17,6 +17,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.servlet.filter.OrderedFilter;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
@@ -38,11 +40,16 @@ public final class InitiatorAutoConfiguration {
     private static final Logger LOG = LoggerFactory.getLogger(InitiatorAutoConfiguration.class);
 
     @Bean
+    ServiceSecurity assentServiceSecurity(InitiatorProperties properties, ObjectProvider<SslBundles> bundles) {
+        return ServiceSecurity.of(properties.security(), bundles.getIfAvailable(DefaultSslBundleRegistry::new));
+    }
+
+    @Bean
     @ConditionalOnMissingBean(CoordinatorClient.class)
-    RestCoordinatorClient assentCoordinatorClient(InitiatorProperties properties) {
+    RestCoordinatorClient assentCoordinatorClient(InitiatorProperties properties, ServiceSecurity security) {
         return new RestCoordinatorClient(
+                security.forCoordinators(),
                 properties.coordinators(),
-                properties.security().forCoordinators(),
                 properties.initiator().connectTimeout(),
                 properties.initiator().requestTimeout());
     }

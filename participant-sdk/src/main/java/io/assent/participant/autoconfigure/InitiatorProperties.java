@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.initiator.TransactionSettings;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -42,18 +43,25 @@ public record InitiatorProperties(
     /**
      * How a service and the coordinators trust each other.
      *
-     * @param secret The secret of the cluster, at least 32 characters: a participant expects it of coordinators and peers,
-     *     and without client-secret it is sent to the coordinators as a bearer token. Unset: nothing is expected or sent.
-     * @param clientSecret The secret of this service alone, at least 32 characters, with which the coordinators know it as
-     *     one of their assent.security.clients.
-     * @param requireSignature Whether a participant takes messages only from coordinators that have signed them for it, so
-     *     that nothing which another participant knows is enough. The coordinators named under assent.coordinators tell their
-     *     keys.
+     * @param secret Shared secret, at least 32 characters. A participant expects it from coordinators and peers. Without
+     *     client-secret, it is also sent to the coordinators as a bearer token.
+     * @param secretFile File that holds the shared secret, which is reloaded when it changes. During a rotation it holds
+     *     two values separated by white space: both are accepted, and the first is sent.
+     * @param clientSecret Secret of this service, at least 32 characters, which identifies it as one of the coordinators'
+     *     assent.security.clients. Together with the shared secret, it implies require-signature.
+     * @param clientSecretFile File that holds the client secret, which is reloaded when it changes.
+     * @param sslBundle SSL bundle (spring.ssl.bundle.*) for connections to coordinators and peers. Default: the
+     *     authorities that the JVM trusts.
+     * @param requireSignature Whether a participant accepts messages only if a coordinator has signed them for its ID and
+     *     endpoint. The keys are fetched from assent.coordinators.
      * @param open Whether everybody may send messages to a participant that is reachable from other hosts and has no secret.
      */
     public record Security(
             @Nullable String secret,
+            @Nullable Path secretFile,
             @Nullable String clientSecret,
+            @Nullable Path clientSecretFile,
+            @Nullable String sslBundle,
             @DefaultValue("false") boolean requireSignature,
             @DefaultValue("false") boolean open) {
 
@@ -74,19 +82,13 @@ public record InitiatorProperties(
             }
         }
 
-        /** What this service shows to the coordinators; null when they want no secret. */
-        @Nullable
-        String forCoordinators() {
-            return clientSecret == null ? secret : clientSecret;
-        }
-
         /** Never shows a secret. */
         @Override
         public String toString() {
-            return "Security[secret=" + (secret == null ? "unset" : "hidden") + ", clientSecret="
-                    + (clientSecret == null ? "unset" : "hidden") + ", requireSignature=" + requireSignature + ", open="
-                    + open
-                    + "]";
+            return "Security[secret=" + (secret == null ? "unset" : "hidden") + ", secretFile=" + secretFile
+                    + ", clientSecret=" + (clientSecret == null ? "unset" : "hidden") + ", clientSecretFile="
+                    + clientSecretFile + ", sslBundle=" + sslBundle + ", requireSignature=" + requireSignature
+                    + ", open=" + open + "]";
         }
     }
 

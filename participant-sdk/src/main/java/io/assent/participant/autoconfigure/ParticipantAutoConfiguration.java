@@ -25,6 +25,8 @@ import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.PeerClient;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -49,17 +51,21 @@ import org.springframework.transaction.PlatformTransactionManager;
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class ParticipantAutoConfiguration {
 
+    private static final Logger LOG = LoggerFactory.getLogger(ParticipantAutoConfiguration.class);
+
     @Bean
     EndpointUrl assentEndpointUrl(
             ServerProperties server,
             ParticipantProperties properties,
             InitiatorProperties initiator,
+            ServiceSecurity security,
             ApplicationContext context) {
         boolean served = context instanceof WebServerApplicationContext;
         EndpointUrl url = new EndpointUrl(server, properties.url(), served);
-        InitiatorProperties.Security security = initiator.security();
-        boolean guarded = security.secret() != null || security.requireSignature();
-        if (served && !url.listensOnLoopback() && !guarded && !security.open()) {
+        if (served
+                && !url.listensOnLoopback()
+                && !security.guardsEndpoint()
+                && !initiator.security().open()) {
             throw new StartupRefusedException(
                     "This participant is reachable from other hosts, and everybody could decide over its branches.",
                     "Set assent.security.require-signature=true, or assent.security.secret to the secret of the cluster,"
@@ -74,10 +80,16 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    Peers assentPeers(ParticipantProperties properties, InitiatorProperties initiator) {
+    Peers assentPeers(ParticipantProperties properties, InitiatorProperties initiator, ServiceSecurity security) {
+        if (properties.peers() && security.requireSignature() && security.secret() == null) {
+            LOG.warn(
+                    "assent.participant.peers is true, but inquiries from peers will be rejected, because they cannot be"
+                            + " authenticated. Set the same assent.security.secret on all peers.");
+        }
         return properties.peers()
                 ? new PeerClient(
-                        initiator.security().secret(),
+                        security.forPeers(),
+                        security.tls(),
                         initiator.initiator().connectTimeout(),
                         initiator.initiator().requestTimeout())
                 : Peers.NONE;
@@ -107,30 +119,21 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    HorizonTracker assentHorizons(Branches branches, BranchResource resource, Ledger ledger) {
-        return new HorizonTracker(branches, resource, ledger);
+    HorizonTracker assentHorizons(
+            Branches branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {
+        return new HorizonTracker(branches, resource, ledger, coordinators);
     }
 
     @Bean
     DirectVotes assentDirectVotes(
-            ParticipantProperties properties, InitiatorProperties initiator, CoordinatorClient coordinators) {
+            ParticipantProperties properties, ServiceSecurity security, CoordinatorClient coordinators) {
         return properties.directVotes()
                 ? new AcceptorClient(
-                        initiator.security().forCoordinators(),
-                        whoGetsVotes(initiator.security()),
+                        security.forCoordinators(),
+                        security.voteAddressees(),
                         coordinators::nodes,
                         properties.directVoteTimeout())
                 : DirectVotes.NONE;
-    }
-
-    /** Whoever may send a PREPARE has the secret of the cluster anyway, and must not get that of this service. */
-    private static AcceptorClient.Addressees whoGetsVotes(InitiatorProperties.Security security) {
-        if (security.clientSecret() != null) {
-            return AcceptorClient.Addressees.COORDINATORS;
-        }
-        return security.secret() == null
-                ? AcceptorClient.Addressees.COORDINATORS_AND_THIS_MACHINE
-                : AcceptorClient.Addressees.ALL;
     }
 
     @Bean

@@ -4,6 +4,7 @@ import io.assent.participant.internal.jdbc.Schema;
 import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -16,6 +17,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param url Base URL at which coordinators reach this instance. Default: http://[server.address]:[port] when that is a
  *     loopback address; otherwise it must be set.
  * @param fallbackUrl Base URL, usually of a load balancer, at which they reach any instance when this one is gone.
+ * @param aliases Further base URLs under which coordinators reach this instance, such as a previous value of url.
+ *     Signatures for these URLs are accepted too.
  * @param dataSource Bean name of the data source of the database; the primary one by default.
  * @param schema What is done at start about the participant's tables in its database: create, validate or none.
  * @param connections How many branches may be live or in doubt at once, each with a connection of its own. Default: the
@@ -42,6 +45,7 @@ public record ParticipantProperties(
         String id,
         @Nullable URI url,
         @Nullable URI fallbackUrl,
+        @DefaultValue List<URI> aliases,
         @Nullable String dataSource,
         @DefaultValue("create") Schema schema,
         @Nullable Integer connections,
@@ -75,6 +79,8 @@ public record ParticipantProperties(
         }
         check("url", url);
         check("fallback-url", fallbackUrl);
+        aliases = List.copyOf(aliases);
+        aliases.forEach(alias -> check("aliases", alias));
         if (connections != null && connections < 1) {
             throw new IllegalArgumentException("assent.participant.connections must be 1 or more, not " + connections);
         }

@@ -3,10 +3,13 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.participant.internal.http.BearerSecret;
 import io.assent.participant.internal.http.BranchEndpoint;
 import io.assent.participant.internal.http.CoordinatorKeys;
 import io.assent.participant.internal.http.RefusalAdvice;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -35,14 +38,18 @@ public final class ParticipantWebAutoConfiguration {
     @Bean
     ServletRegistrationBean<BranchEndpoint> assentBranchEndpoint(
             ParticipantMessages messages,
-            InitiatorProperties properties,
+            ServiceSecurity security,
+            EndpointUrl url,
             ParticipantProperties participant,
             CoordinatorClient coordinators) {
-        BranchEndpoint endpoint = new BranchEndpoint(
-                messages,
-                new BearerSecret(properties.security().secret()),
-                properties.security().requireSignature() ? new CoordinatorKeys(participant.id(), coordinators) : null,
-                participant.peers());
+        List<String> aliases = Stream.concat(
+                        Stream.ofNullable(participant.fallbackUrl()), participant.aliases().stream())
+                .map(EndpointUrl::below)
+                .toList();
+        Supplier<List<String>> endpoints =
+                () -> Stream.concat(Stream.of(url.get()), aliases.stream()).toList();
+        CoordinatorKeys keys = new CoordinatorKeys(participant.id(), endpoints, coordinators, InstantSource.system());
+        BranchEndpoint endpoint = new BranchEndpoint(messages, security.endpointAccess(keys, participant.peers()));
         ServletRegistrationBean<BranchEndpoint> registration =
                 new ServletRegistrationBean<>(endpoint, BranchEndpoint.PATH);
         registration.setName("assentBranchEndpoint");

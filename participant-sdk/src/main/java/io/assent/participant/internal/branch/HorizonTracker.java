@@ -1,52 +1,133 @@
 package io.assent.participant.internal.branch;
 
 import io.assent.participant.BranchResource;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
 import io.assent.participant.Ledger;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.LookupRequest;
+import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the horizons that coordinators tell, and lets go of what is below them (rule P7): never by age. */
+/**
+ * Tracks the coordinators' horizons and deletes the branch records below them. Records are never deleted by age (rule
+ * P7).
+ *
+ * <p>A false horizon would delete commit records and block all new branches, permanently. A horizon in an incoming
+ * request is therefore only a prompt to query the configured coordinators, and only their response is stored.
+ */
 public final class HorizonTracker implements AutoCloseable {
+
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
+    /** The number of horizons of one request that are verified. */
+    private static final int MAX_ANNOUNCED = 256;
+
+    /** The leading characters of a horizon that encode group, incarnation and term, and most of the sequence. */
+    private static final int BIRTH_TEXT_LENGTH = 28;
 
     private static final Logger LOG = LoggerFactory.getLogger(HorizonTracker.class);
 
     private final Branches branches;
     private final BranchResource resource;
     private final Ledger ledger;
+    private final CoordinatorClient coordinators;
+
+    /** The horizons that await verification. A later request replaces them, since coordinators repeat theirs. */
+    private final AtomicReference<List<String>> announced = new AtomicReference<>(List.of());
+
+    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
     private final ExecutorService threads = Executors.newSingleThreadExecutor(
             Thread.ofVirtual().name("assent-horizons").factory());
 
-    /** The horizons of one participant. */
-    public HorizonTracker(Branches branches, BranchResource resource, Ledger ledger) {
+    public HorizonTracker(Branches branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {
         this.branches = branches;
         this.resource = resource;
         this.ledger = ledger;
+        this.coordinators = coordinators;
     }
 
-    /** Notes horizons as messages and look-ups carry them, perhaps none. */
-    void note(@Nullable List<String> horizons) {
-        for (String horizon : Optional.ofNullable(horizons).orElse(List.of())) {
-            if (ledger.advance(horizon)) {
-                branches.horizonAdvanced();
-                threads.execute(() -> forget(horizon));
-            }
+    /** Verifies the horizons of an incoming request in the background, and advances as far as they are confirmed. */
+    void verify(@Nullable List<String> horizons) {
+        List<String> wellFormed = Objects.requireNonNullElse(horizons, List.<String>of()).stream()
+                .filter(horizon -> horizon != null && TransactionId.looksLikeOne(horizon))
+                .limit(MAX_ANNOUNCED)
+                .toList();
+        if (!wellFormed.isEmpty() && announced.getAndSet(wellFormed).isEmpty()) {
+            threads.execute(() -> confirm(announced.getAndSet(List.of())));
         }
+    }
+
+    private void confirm(List<String> horizons) {
+        // A lookup returns the horizon of every group that it mentions, even if the queried node does not host it.
+        List<LookupRequest.Item> probes = horizons.stream()
+                .map(horizon -> new LookupRequest.Item(transactionNear(horizon), branches.participant()))
+                .toList();
+        try {
+            List<String> confirmed = Objects.requireNonNullElse(
+                    coordinators.lookup(probes, Deadline.in(LOOKUP_TIMEOUT)).horizons(), List.of());
+            confirmed.stream().filter(this::advance).forEach(this::forget);
+            horizons.stream()
+                    .filter(horizon -> confirmed.stream().noneMatch(known -> covers(known, horizon)))
+                    .findFirst()
+                    .ifPresent(horizon -> warn(horizon, "the coordinators report " + confirmed));
+        } catch (RuntimeException e) {
+            warn(horizons.getFirst(), "the lookup failed: " + e.getMessage());
+        }
+    }
+
+    /** A horizon is not a valid transaction ID, because its protocol bits are all set. */
+    private static String transactionNear(String horizon) {
+        return horizon.substring(0, BIRTH_TEXT_LENGTH) + "0".repeat(TransactionId.TEXT_LENGTH - BIRTH_TEXT_LENGTH);
+    }
+
+    private static boolean covers(String confirmed, String horizon) {
+        return confirmed.regionMatches(0, horizon, 0, TransactionId.INCARNATION_TEXT_LENGTH)
+                && confirmed.compareTo(horizon) >= 0;
+    }
+
+    private void warn(String horizon, String cause) {
+        if (nextWarning.isOver()) {
+            nextWarning = Deadline.in(LOG_INTERVAL);
+            LOG.warn("Ignored the unconfirmed horizon {} of an incoming request; {}", horizon, cause);
+        }
+    }
+
+    /** Advances to the horizons in a coordinator's response. */
+    void note(@Nullable List<String> horizons) {
+        Objects.requireNonNullElse(horizons, List.<String>of()).stream()
+                .filter(this::advance)
+                .forEach(horizon -> threads.execute(() -> forget(horizon)));
+    }
+
+    private boolean advance(String horizon) {
+        boolean advanced = ledger.advance(horizon);
+        if (advanced) {
+            branches.horizonAdvanced();
+        }
+        return advanced;
     }
 
     private void forget(String horizon) {
         try {
             resource.forget(horizon);
         } catch (RuntimeException e) {
-            LOG.warn("What is forgotten elsewhere will be deleted with the next horizon: horizon={}", horizon, e);
+            LOG.warn(
+                    "Failed to delete expired branch records. Cleanup is retried when the horizon advances: horizon={}",
+                    horizon,
+                    e);
         }
     }
 
-    /** Waits for what is being deleted. */
+    /** Waits for a running verification or cleanup. */
     @Override
     public void close() {
         threads.close();

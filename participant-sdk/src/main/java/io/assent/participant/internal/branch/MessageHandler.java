@@ -73,7 +73,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
 
     @Override
     public ReplyBatch answer(MessageBatch batch) {
-        horizons.note(batch.horizons());
+        horizons.verify(batch.horizons());
         long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
         List<CompletableFuture<Optional<Reply>>> results = new ArrayList<>();
         for (MessageForm form : Optional.ofNullable(batch.messages()).orElse(List.of())) {

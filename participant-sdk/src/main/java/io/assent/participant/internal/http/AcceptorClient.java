@@ -52,6 +52,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorClient.class);
 
     private final AcceptorAccess access;
+    private final ClientSecurity security;
     private final WirePost post;
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("assent-vote-", 0).factory());
@@ -66,15 +67,15 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     /**
      * A client with its own connections.
      *
-     * @param secret shown to the acceptors; null where they want none
      * @param addressees who of those that a PREPARE names gets votes, and with them the secret
      * @param coordinators base URLs of the coordinators that are known
      * @param patience how long an acceptor may take before the vote goes to the others
      */
     public AcceptorClient(
-            @Nullable String secret, Addressees addressees, Supplier<List<URI>> coordinators, Duration patience) {
+            ClientSecurity security, Addressees addressees, Supplier<List<URI>> coordinators, Duration patience) {
         this.access = new AcceptorAccess(addressees, coordinators);
-        this.post = new WirePost(secret, patience, patience);
+        this.security = security;
+        this.post = new WirePost(security.tls(), patience, patience);
     }
 
     /** Whose URL in a PREPARE is called. */
@@ -199,7 +200,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         AcceptorList.Entry acceptor = target.acceptor();
         VotesForm form = new VotesForm(acceptor.id().replica(), acceptor.id().incarnationText(), votes);
         try {
-            return Optional.of(post.send(target.votes(), form, VotesAnswerForm.class));
+            return Optional.of(post.send(target.votes(), security.headers(), form, VotesAnswerForm.class));
         } catch (IOException | JacksonException e) {
             boolean speak = nextWord.isOver(); // One that is gone is worth a line now and then, not one for each vote.
             if (speak) {

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
@@ -32,41 +31,20 @@ public final class BranchEndpoint extends HttpServlet {
     private static final int MAX_REQUESTS = 64;
 
     private final transient ParticipantMessages messages;
-    private final transient BearerSecret secret;
-    private final transient @Nullable CoordinatorKeys keys;
-    private final boolean peers;
+    private final transient EndpointAccess access;
     private final transient Semaphore permits = new Semaphore(MAX_REQUESTS);
 
-    /**
-     * An endpoint that lets these messages through.
-     *
-     * @param secret what whoever sends must know
-     * @param keys by which coordinators must have signed, so that the secret is enough for peers only; null when the secret
-     *     is enough for all
-     * @param peers whether other members of a transaction may ask as well
-     */
-    public BranchEndpoint(
-            ParticipantMessages messages, BearerSecret secret, @Nullable CoordinatorKeys keys, boolean peers) {
+    public BranchEndpoint(ParticipantMessages messages, EndpointAccess access) {
         this.messages = messages;
-        this.secret = secret;
-        this.keys = keys;
-        this.peers = peers;
+        this.access = access;
     }
 
     @Override
     protected void doPost(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        boolean known = secret.admits(request.getHeader(HttpHeaders.AUTHORIZATION));
-        boolean coordinator = keys == null ? known : keys.admit(request.getHeader(Headers.COORDINATOR_SIGNATURE));
-        if (!coordinator && !(known && peers)) {
+        EndpointAccess.Sender sender = access.identify(request);
+        if (sender == EndpointAccess.Sender.UNKNOWN) {
             response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
-            refuse(
-                    request,
-                    response,
-                    ProblemType.UNAUTHENTICATED,
-                    keys == null
-                            ? "Send the cluster's secret as Authorization: Bearer"
-                            : "Only coordinators may send here, and prove themselves by "
-                                    + Headers.COORDINATOR_SIGNATURE);
+            refuse(request, response, ProblemType.UNAUTHENTICATED, access.requirement());
             return;
         }
         if (!permits.tryAcquire()) {
@@ -74,7 +52,7 @@ public final class BranchEndpoint extends HttpServlet {
             return;
         }
         try {
-            answer(request, response, coordinator);
+            answer(request, response, sender == EndpointAccess.Sender.COORDINATOR);
         } finally {
             permits.release();
         }
@@ -115,7 +93,7 @@ public final class BranchEndpoint extends HttpServlet {
 
     /** A peer's question may write a tombstone, so it is refused before anything is written (rule T1). */
     private boolean mayAsk(MessageForm form) {
-        return peers
+        return access.peers()
                 && form.toMessage(0).orElse(null) instanceof Message.Inquire question
                 && question.protocol().preCommits();
     }

@@ -8,6 +8,7 @@ import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
+import io.assent.transport.Tls;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -41,39 +42,35 @@ final class CoordinatorHttp {
 
     private final HttpClient plain;
     private final HttpClient secure;
-    private final @Nullable String secret;
+    private final ClientSecurity security;
     private final Duration requestTimeout;
 
     /**
      * A client with its own connections.
      *
-     * @param secret sent as a bearer token; null where the cluster is open
      * @param connectTimeout of every connection
      * @param requestTimeout until every answer must have begun
      */
-    CoordinatorHttp(@Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
+    CoordinatorHttp(ClientSecurity security, Duration connectTimeout, Duration requestTimeout) {
         // Nothing that takes an answer blocks, and handing it from thread to thread costs more than reading it.
         // Only TLS is work for several threads.
         this(
-                builder(connectTimeout).executor(Runnable::run).build(),
-                builder(connectTimeout).build(),
-                secret,
+                builder(security.tls(), connectTimeout).executor(Runnable::run).build(),
+                builder(security.tls(), connectTimeout).build(),
+                security,
                 requestTimeout);
     }
 
-    private CoordinatorHttp(HttpClient plain, HttpClient secure, @Nullable String secret, Duration requestTimeout) {
+    private CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity security, Duration requestTimeout) {
         this.plain = plain;
         this.secure = secure;
-        this.secret = secret;
+        this.security = security;
         this.requestTimeout = requestTimeout;
     }
 
-    private static HttpClient.Builder builder(Duration connectTimeout) {
+    private static HttpClient.Builder builder(Tls tls, Duration connectTimeout) {
         // No h2c upgrade: it costs a round trip on clear text and buys nothing here.
-        return HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .followRedirects(HttpClient.Redirect.NEVER)
-                .connectTimeout(connectTimeout);
+        return tls.httpClient().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
     }
 
     private HttpClient client(URI url) {
@@ -82,7 +79,7 @@ final class CoordinatorHttp {
 
     /** The same with the same connections, for requests whose answer must have begun in this time. */
     CoordinatorHttp within(Duration requestTimeout) {
-        return new CoordinatorHttp(plain, secure, secret, requestTimeout);
+        return new CoordinatorHttp(plain, secure, security, requestTimeout);
     }
 
     /**
@@ -91,7 +88,14 @@ final class CoordinatorHttp {
      * @param answer takes it as it comes
      */
     <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> answer) {
-        return client(url).sendAsync(request(HttpMethod.POST, url, json), answer);
+        return sendAsync(request(HttpMethod.POST, url, json), answer);
+    }
+
+    private <T> CompletableFuture<HttpResponse<T>> sendAsync(HttpRequest request, HttpResponse.BodyHandler<T> body) {
+        CompletableFuture<HttpResponse<T>> exchange = client(request.uri()).sendAsync(request, body);
+        CompletableFuture<?> unused = exchange.whenComplete(
+                (response, failure) -> security.tls().logIfHandshakeFailed(request.uri(), failure));
+        return exchange;
     }
 
     private HttpRequest request(HttpMethod method, URI url, byte @Nullable [] json) {
@@ -100,9 +104,7 @@ final class CoordinatorHttp {
         if (json != null) {
             request.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE);
         }
-        if (secret != null) {
-            request.header(HttpHeaders.AUTHORIZATION, "Bearer " + secret);
-        }
+        security.headers().forEach(request::header);
         return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json))
                 .build();
     }
@@ -165,8 +167,7 @@ final class CoordinatorHttp {
 
     private <T> Response<T> send(HttpRequest request, Function<HttpResponse<byte[]>, Response<T>> reader) {
         URI url = request.uri();
-        CompletableFuture<HttpResponse<byte[]>> exchange =
-                client(url).sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
+        CompletableFuture<HttpResponse<byte[]>> exchange = sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         try {
             // The client's own limit ends with the headers, and tells a connection never made from a late answer.
             return reader.apply(await(exchange, requestTimeout.plus(BODY), url.toString()));

@@ -14,140 +14,181 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells by its signature whether a coordinator sends something. The keys come from the coordinators of the configuration,
- * and are asked for again when a signature names one that is not known: coordinators have new ones after each start. Safe
- * for use by several threads.
+ * Verifies the signatures of coordinators. The public keys come from the configured coordinators and are fetched again
+ * when a signature names an unknown key, because a coordinator generates a new one at each start. Thread-safe.
  */
 public final class CoordinatorKeys {
 
-    /** Between two questions for the keys, whoever sends whatever. */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    /** The minimum time between two requests for the keys. */
+    private static final Duration FETCH_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Each coordinator has one signature at a time, for half an hour. */
-    private static final int MOST_ACCEPTED = 256;
+    /** A coordinator reuses a signature for half an hour, so a few entries suffice. */
+    private static final int MAX_CACHED_SIGNATURES = 256;
 
-    private static final Duration SILENCE = Duration.ofMinutes(1);
+    /** A coordinator sends at most this many signatures in one header. */
+    private static final int MAX_SIGNATURES = 32;
 
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorKeys.class);
 
     private final String participant;
+    private final Supplier<List<String>> endpoints;
     private final CoordinatorClient coordinators;
     private final InstantSource clock;
-    private final Map<String, Long> accepted = new ConcurrentHashMap<>();
-    private final ReentrantLock asking = new ReentrantLock();
-    private volatile Map<String, PublicKey> keys = Map.of();
-    private volatile Deadline nextQuestion = Deadline.in(Duration.ZERO);
-    private volatile Deadline nextComplaint = Deadline.in(Duration.ZERO);
+    private final Map<String, Long> verifiedBound = new ConcurrentHashMap<>();
+    private final Map<String, Long> verifiedUnbound = new ConcurrentHashMap<>();
+    private final ReentrantLock fetching = new ReentrantLock();
+    private volatile Map<String, Key> keys = Map.of();
+    private volatile Deadline nextFetch = Deadline.in(Duration.ZERO);
+    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
 
-    /** No keys at first. */
-    public CoordinatorKeys(String participant, CoordinatorClient coordinators) {
-        this(participant, coordinators, InstantSource.system());
-    }
+    /**
+     * A coordinator's key.
+     *
+     * @param binds whether its owner sends bound signatures. An older node omits this when it relays the key, so a
+     *     valid bound signature also sets it.
+     */
+    private record Key(PublicKey value, AtomicBoolean binds) {}
 
-    CoordinatorKeys(String participant, CoordinatorClient coordinators, InstantSource clock) {
+    /**
+     * Creates a verifier without keys.
+     *
+     * @param endpoints the URLs under which coordinators reach this instance
+     */
+    public CoordinatorKeys(
+            String participant, Supplier<List<String>> endpoints, CoordinatorClient coordinators, InstantSource clock) {
         this.participant = participant;
+        this.endpoints = endpoints;
         this.coordinators = coordinators;
         this.clock = clock;
     }
 
+    List<String> endpoints() {
+        return endpoints.get();
+    }
+
     /**
-     * Whether one of these signatures is by a coordinator and for this participant.
+     * Returns whether a request has a coordinator's signature for this participant.
      *
-     * @param signatures with blanks between; null when there are none
+     * @param bound the header with the signatures that are bound to an endpoint, or {@code null}
+     * @param unbound the header with the unbound signatures, or {@code null}. It is used only without the other.
      */
-    boolean admit(@Nullable String signatures) {
-        String trouble = "it has no " + Headers.COORDINATOR_SIGNATURE + " field";
-        for (String signature : signatures == null ? new String[0] : signatures.split(" ")) {
-            Optional<String> objection = objectionTo(signature);
-            if (objection.isEmpty()) {
+    boolean admit(@Nullable String bound, @Nullable String unbound) {
+        String header = bound == null ? unbound : bound;
+        List<String> signatures = header == null
+                ? List.of()
+                : Stream.of(header.split(" ")).limit(MAX_SIGNATURES).toList();
+        String cause = "it has no " + Headers.ENDPOINT_SIGNATURE + " header";
+        for (String signature : signatures) {
+            String objection = objectionTo(signature, bound != null);
+            if (objection == null) {
                 return true;
             }
-            trouble = objection.get();
+            cause = objection;
         }
-        complain(trouble);
+        if (nextWarning.isOver()) {
+            nextWarning = Deadline.in(LOG_INTERVAL);
+            LOG.warn("Rejected a request to the participant's endpoint, because {}", cause);
+        }
         return false;
     }
 
-    private Optional<String> objectionTo(String text) {
+    private @Nullable String objectionTo(String text, boolean bound) {
         long now = clock.instant().getEpochSecond();
-        Long known = accepted.get(text);
-        if (known != null && known >= now) {
-            return Optional.empty();
+        if (bound && verifiedBound.getOrDefault(text, -1L) >= now) {
+            return null;
         }
         CoordinatorSignature signature = CoordinatorSignature.parse(text).orElse(null);
         if (signature == null) {
-            return Optional.of("its signature has another form");
+            return "its signature is malformed";
         }
         if (signature.until() < now) {
-            return Optional.of("its signature was good until " + Instant.ofEpochSecond(signature.until())
-                    + ": the clock of this host or of the coordinator may be wrong");
+            return "its signature expired at " + Instant.ofEpochSecond(signature.until())
+                    + ". Check the clocks of this host and of the coordinators";
         }
-        PublicKey key = key(signature.keyId());
+        Key key = key(signature.keyId());
         if (key == null) {
-            return Optional.of("no coordinator of assent.coordinators knows the key " + signature.keyId());
+            return "no coordinator in assent.coordinators has the key " + signature.keyId();
         }
-        if (!signature.isValid(key, participant)) {
-            return Optional.of("its signature is not for the participant " + participant);
+        String objection = bound ? objectionToBound(signature, key) : objectionToUnbound(signature, key);
+        if (objection == null) {
+            Map<String, Long> verified = bound ? verifiedBound : verifiedUnbound;
+            if (verified.size() >= MAX_CACHED_SIGNATURES) {
+                verified.clear();
+            }
+            verified.put(text, signature.until());
         }
-        if (accepted.size() >= MOST_ACCEPTED) {
-            accepted.clear();
-        }
-        accepted.put(text, signature.until());
-        return Optional.empty();
+        return objection;
     }
 
-    private @Nullable PublicKey key(String id) {
-        PublicKey known = keys.get(id);
+    private @Nullable String objectionToBound(CoordinatorSignature signature, Key key) {
+        List<String> own = endpoints();
+        if (own.stream().noneMatch(endpoint -> signature.isValid(key.value(), participant, endpoint))) {
+            return "its signature is not for " + participant + " at " + String.join(" or ", own) + ". If coordinators"
+                    + " also reach this instance under another URL, add that to assent.participant.aliases";
+        }
+        key.binds().set(true);
+        return null;
+    }
+
+    private @Nullable String objectionToUnbound(CoordinatorSignature signature, Key key) {
+        if (key.binds().get()) {
+            return "it lacks the " + Headers.ENDPOINT_SIGNATURE + " header that its signer sends. Either a proxy"
+                    + " removed the header, or the signature was taken from a request to another endpoint";
+        }
+        return verifiedUnbound.containsKey(signature.toString()) || signature.isValid(key.value(), participant)
+                ? null
+                : "its signature is not for " + participant;
+    }
+
+    private @Nullable Key key(String id) {
+        Key known = keys.get(id);
         if (known != null) {
             return known;
         }
-        asking.lock();
+        fetching.lock();
         try {
-            if (!keys.containsKey(id) && nextQuestion.isOver()) {
-                ask();
-                nextQuestion = Deadline.in(PAUSE);
+            if (!keys.containsKey(id) && nextFetch.isOver()) {
+                fetch();
+                nextFetch = Deadline.in(FETCH_INTERVAL);
             }
         } finally {
-            asking.unlock();
+            fetching.unlock();
         }
         return keys.get(id);
     }
 
-    private void ask() {
+    private void fetch() {
         try {
-            Map<String, PublicKey> told = new HashMap<>();
-            for (KeysView.Key key : coordinators.keys(Deadline.in(PATIENCE)).keys()) {
-                told.put(key.id(), read(key));
+            Map<String, Key> fetched = new HashMap<>();
+            for (KeysView.Key view :
+                    coordinators.keys(Deadline.in(FETCH_TIMEOUT)).keys()) {
+                Key key = keys.getOrDefault(view.id(), new Key(decode(view), new AtomicBoolean()));
+                key.binds().compareAndSet(false, Boolean.TRUE.equals(view.bindsEndpoint()));
+                fetched.put(view.id(), key);
             }
-            keys = Map.copyOf(told);
+            keys = Map.copyOf(fetched);
         } catch (RuntimeException | GeneralSecurityException e) {
-            LOG.warn("The keys of the coordinators could not be read: {}", e.getMessage());
+            LOG.warn("Unable to fetch the coordinators' keys: {}", e.getMessage());
         }
     }
 
-    private static PublicKey read(KeysView.Key key) throws GeneralSecurityException {
+    private static PublicKey decode(KeysView.Key key) throws GeneralSecurityException {
         return KeyFactory.getInstance(CoordinatorSignature.ALGORITHM)
                 .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(key.publicKey())));
-    }
-
-    private void complain(String trouble) {
-        if (nextComplaint.isOver()) {
-            nextComplaint = Deadline.in(SILENCE);
-            LOG.warn(
-                    "A request to this participant was refused as not by a coordinator (assent.security.require-signature):"
-                            + " {}",
-                    trouble);
-        }
     }
 }

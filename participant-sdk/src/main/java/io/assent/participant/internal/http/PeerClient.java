@@ -8,10 +8,12 @@ import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.message.ReplyBatch;
 import io.assent.protocol.message.ReplyForm;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,6 +29,7 @@ public final class PeerClient implements Peers, AutoCloseable {
     private static final int MAX_AT_ONCE = 16;
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
+    private final @Nullable PeerSecret secret;
     private final WirePost post;
     private final Semaphore permits = new Semaphore(MAX_AT_ONCE);
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
@@ -35,12 +38,13 @@ public final class PeerClient implements Peers, AutoCloseable {
     /**
      * A client with its own connections.
      *
-     * @param secret the cluster's secret, or null where it has none
+     * @param secret the peers' secret, or null if they require none
      * @param connectTimeout of every connection
      * @param requestTimeout until every answer must be there
      */
-    public PeerClient(@Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
-        post = new WirePost(secret, connectTimeout, requestTimeout);
+    public PeerClient(@Nullable PeerSecret secret, Tls tls, Duration connectTimeout, Duration requestTimeout) {
+        this.secret = secret;
+        this.post = new WirePost(tls, connectTimeout, requestTimeout);
     }
 
     @Override
@@ -60,7 +64,8 @@ public final class PeerClient implements Peers, AutoCloseable {
     private void answer(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> told) {
         try {
             MessageBatch question = new MessageBatch(List.of(MessageForm.of(inquiry, 0)), List.of());
-            ReplyBatch answer = post.send(URI.create(peer.endpoint()), question, ReplyBatch.class);
+            Map<String, String> headers = secret == null ? Map.of() : secret.headersFor(peer.endpoint());
+            ReplyBatch answer = post.send(URI.create(peer.endpoint()), headers, question, ReplyBatch.class);
             for (ReplyForm form : Objects.requireNonNullElse(answer.replies(), List.<ReplyForm>of())) {
                 form.toReply().ifPresent(reply -> {
                     boolean meant = reply.transaction().equals(inquiry.transaction())

@@ -72,11 +72,17 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      */
     public RestCoordinatorClient(
             List<URI> coordinators, @Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
+        this(ClientSecurity.of(secret), coordinators, connectTimeout, requestTimeout);
+    }
+
+    /** Creates a client whose secret and certificates may change while it runs. */
+    public RestCoordinatorClient(
+            ClientSecurity security, List<URI> coordinators, Duration connectTimeout, Duration requestTimeout) {
         if (coordinators.isEmpty()) {
             throw new IllegalArgumentException("At least one coordinator must be named");
         }
         this.coordinators = new Coordinators(coordinators);
-        this.http = new CoordinatorHttp(secret, connectTimeout, requestTimeout);
+        this.http = new CoordinatorHttp(security, connectTimeout, requestTimeout);
         this.hurried = http.within(HURRY);
         this.batches = new Batches(http);
     }

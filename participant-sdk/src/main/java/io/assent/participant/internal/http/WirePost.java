@@ -1,13 +1,14 @@
 package io.assent.participant.internal.http;
 
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.MediaType;
 import org.springframework.http.client.ClientHttpRequest;
@@ -21,24 +22,22 @@ final class WirePost implements AutoCloseable {
     /** More than a refusal of each of the most votes that one request has, or the states of some branches. */
     private static final int ANSWER_LIMIT = 128 * 1024;
 
-    private final @Nullable String secret;
+    private final Tls tls;
     private final JdkClientHttpRequestFactory requests;
     private final HttpClient http;
 
     /**
      * A client with its own connections.
      *
-     * @param secret the cluster's secret, or null where it has none
      * @param connectTimeout of every connection
      * @param patience until every answer must be there as a whole
      */
-    WirePost(@Nullable String secret, Duration connectTimeout, Duration patience) {
-        this.secret = secret;
+    WirePost(Tls tls, Duration connectTimeout, Duration patience) {
+        this.tls = tls;
 
-        this.http = HttpClient.newBuilder()
+        this.http = tls.httpClient()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(connectTimeout)
-                .followRedirects(HttpClient.Redirect.NEVER)
                 .build();
         requests = new JdkClientHttpRequestFactory(http, Thread::startVirtualThread);
         requests.enableCompression(false);
@@ -50,13 +49,11 @@ final class WirePost implements AutoCloseable {
      *
      * @throws IOException with few words, when there is no answer that can be used
      */
-    <T> T send(URI to, Object body, Class<T> answer) throws IOException {
+    <T> T send(URI to, Map<String, String> headers, Object body, Class<T> answer) throws IOException {
         ClientHttpRequest request = requests.createRequest(to, HttpMethod.POST);
         request.getHeaders().setContentType(MediaType.APPLICATION_JSON);
         request.getHeaders().setAccept(List.of(MediaType.APPLICATION_JSON));
-        if (secret != null) {
-            request.getHeaders().setBearerAuth(secret);
-        }
+        request.getHeaders().setAll(headers);
         byte[] json = WireJson.MAPPER.writeValueAsBytes(body);
         request.getHeaders().setContentLength(json.length);
         request.getBody().write(json);
@@ -72,6 +69,9 @@ final class WirePost implements AutoCloseable {
             }
             return Optional.ofNullable(WireJson.MAPPER.readValue(bytes, answer))
                     .orElseThrow(() -> new IOException("an empty answer"));
+        } catch (IOException e) {
+            tls.logIfHandshakeFailed(to, e);
+            throw e;
         } catch (JacksonException e) {
             throw new IOException(e.getOriginalMessage(), e);
         }

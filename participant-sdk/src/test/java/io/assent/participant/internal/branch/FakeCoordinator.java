@@ -97,6 +97,12 @@ final class FakeCoordinator implements AutoCloseable {
                 .willReturn(json(new LookupAnswer(List.copyOf(outcomes.values()), List.of()))));
     }
 
+    /** Lookups report this horizon, and no outcome, from now on. */
+    void knowsHorizon(String horizon) {
+        server.stubFor(WireMock.post(urlPathEqualTo("/v1/outcomes/lookup"))
+                .willReturn(json(new LookupAnswer(List.of(), List.of(horizon)))));
+    }
+
     /** The next begin gives this transaction. */
     void begins(TransactionId transaction) {
         server.resetRequests();

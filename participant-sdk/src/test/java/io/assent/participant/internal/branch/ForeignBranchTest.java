@@ -47,7 +47,7 @@ class ForeignBranchTest {
                 new Branches(resource, ledger, notices, Peers.NONE, Duration.ofSeconds(2), Duration.ofSeconds(30));
         BranchRecovery recovery = new BranchRecovery(
                 branches,
-                new HorizonTracker(branches, resource, ledger),
+                new HorizonTracker(branches, resource, ledger, coordinators),
                 new Incarnations(ledger, coordinators),
                 coordinators,
                 notices,

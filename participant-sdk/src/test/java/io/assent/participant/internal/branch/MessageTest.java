@@ -246,6 +246,7 @@ class MessageTest {
             TransactionId above = old.transaction();
             String horizon = TransactionId.upperBound(
                     new TransactionId.Birth(0, finished.incarnation(), finished.birthTerm(), finished.sequence()));
+            old.knowsHorizon(horizon);
             old.send(forgetful.endpoint(), List.of(horizon, "nonsense"), abort(above, Bank.ID));
             await().atMost(Duration.ofSeconds(60)).until(() -> !forgetful.fact(finished, "A"));
             assertThat(forgetful.fact(above, "A")).isTrue();
@@ -257,6 +258,28 @@ class MessageTest {
                             .call(finished, () -> forgetful.work().branch(() -> 0))
                             .body())
                     .contains("transaction-over");
+        }
+    }
+
+    @Test
+    void horizonAdvancesOnlyAsFarAsTheCoordinatorsConfirm_P7(@TempDir Path folder) {
+        try (FakeCoordinator own = new FakeCoordinator(54);
+                Bank participant = Bank.start(own, folder)) {
+            TransactionId expired = own.transaction();
+            TransactionId recent = own.transaction();
+            own.send(participant.endpoint(), abort(expired, Bank.ID));
+            own.send(participant.endpoint(), abort(recent, Bank.ID));
+            own.knowsHorizon(TransactionId.upperBound(
+                    new TransactionId.Birth(0, expired.incarnation(), expired.birthTerm(), expired.sequence())));
+
+            own.send(participant.endpoint(), List.of(recent.incarnationText() + "v".repeat(24)));
+
+            await().atMost(Duration.ofSeconds(60)).until(() -> !participant.fact(expired, "A"));
+            assertThat(participant.fact(recent, "A")).isTrue();
+            assertThat(participant
+                            .call(own.transaction(), () -> participant.work().branch(() -> 0))
+                            .status())
+                    .isEqualTo(200);
         }
     }
 
@@ -275,6 +298,7 @@ class MessageTest {
             assertThat(told.fact(finished, "C")).isTrue();
             String horizon = TransactionId.upperBound(
                     new TransactionId.Birth(0, finished.incarnation(), finished.birthTerm(), finished.sequence()));
+            old.knowsHorizon(horizon);
             old.send(told.endpoint(), List.of(horizon), abort(old.transaction(), Bank.ID));
             await().atMost(Duration.ofSeconds(60)).until(() -> !told.fact(finished, "C"));
 

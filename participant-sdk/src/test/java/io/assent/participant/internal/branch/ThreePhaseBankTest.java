@@ -151,6 +151,7 @@ class ThreePhaseBankTest {
             send(bank, commit(transaction, preCommitted(bank)));
             String horizon = TransactionId.upperBound(new TransactionId.Birth(
                     0, transaction.incarnation(), transaction.birthTerm(), transaction.sequence()));
+            coordinator.knowsHorizon(horizon);
             coordinator.send(bank.endpoint(), List.of(horizon));
             await().atMost(SOON).until(() -> bank.count("assent_known") == 0);
         }

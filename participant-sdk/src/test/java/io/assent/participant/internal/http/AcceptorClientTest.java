@@ -43,7 +43,7 @@ class AcceptorClientTest {
 
     private static AcceptorClient client(@Nullable String secret, Duration patience) {
         return new AcceptorClient(
-                secret,
+                ClientSecurity.of(secret),
                 secret == null
                         ? AcceptorClient.Addressees.COORDINATORS_AND_THIS_MACHINE
                         : AcceptorClient.Addressees.ALL,

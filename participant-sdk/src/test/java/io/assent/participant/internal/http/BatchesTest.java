@@ -45,7 +45,7 @@ class BatchesTest {
     private final AtomicInteger alone = new AtomicInteger();
     private final List<Integer> batches = new CopyOnWriteArrayList<>();
     private final Batches client =
-            new Batches(new CoordinatorHttp(null, Duration.ofSeconds(5), Duration.ofSeconds(60)));
+            new Batches(new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(5), Duration.ofSeconds(60)));
 
     private HttpServer server;
     private volatile Answering answering = BatchesTest::answerAll;

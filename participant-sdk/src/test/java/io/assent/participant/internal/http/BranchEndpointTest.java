@@ -9,10 +9,12 @@ import io.assent.protocol.Births;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.ReplyBatch;
+import io.assent.transport.RotatingSecret;
 import jakarta.servlet.ServletException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -38,8 +40,15 @@ class BranchEndpointTest {
 
     private static MockHttpServletResponse post(
             ParticipantMessages messages, @Nullable String secret, String body, @Nullable String authorization) {
-        BranchEndpoint endpoint = new BranchEndpoint(messages, new BearerSecret(secret), null, false);
+        BranchEndpoint endpoint = new BranchEndpoint(messages, access(secret, false, false));
         return post(endpoint, body, authorization);
+    }
+
+    private static EndpointAccess access(@Nullable String secret, boolean signatureRequired, boolean peers) {
+        CoordinatorKeys keys =
+                new CoordinatorKeys("bank-a", List::of, mock(CoordinatorClient.class), InstantSource.system());
+        return new EndpointAccess(
+                secret == null ? null : RotatingSecret.fixed(secret), keys, signatureRequired, true, peers);
     }
 
     private static MockHttpServletResponse post(BranchEndpoint endpoint, String body, @Nullable String authorization) {
@@ -89,10 +98,9 @@ class BranchEndpointTest {
     @Test
     void whereSignaturesAreRequiredTheSecretIsNotEnoughToDecide() throws Exception {
         String secret = "s".repeat(32);
-        CoordinatorKeys keys = new CoordinatorKeys("bank-a", mock(CoordinatorClient.class));
         String commit = "{\"messages\":[{\"type\":\"COMMIT\",\"transaction\":\"x\",\"branch\":\"bank-a\"}]}";
-        BranchEndpoint closed = new BranchEndpoint(batch -> unexpected(), new BearerSecret(secret), keys, false);
-        BranchEndpoint forPeers = new BranchEndpoint(batch -> unexpected(), new BearerSecret(secret), keys, true);
+        BranchEndpoint closed = new BranchEndpoint(batch -> unexpected(), access(secret, true, false));
+        BranchEndpoint forPeers = new BranchEndpoint(batch -> unexpected(), access(secret, true, true));
 
         assertProblem(post(closed, commit, "Bearer " + secret), ProblemType.UNAUTHENTICATED);
         assertProblem(post(forPeers, commit, "Bearer " + secret), ProblemType.FORBIDDEN);
@@ -126,9 +134,8 @@ class BranchEndpointTest {
     /** With the secret, and without the signature that is required of coordinators. */
     private static MockHttpServletResponse asPeer(String body) {
         String secret = "s".repeat(32);
-        CoordinatorKeys keys = new CoordinatorKeys("bank-a", mock(CoordinatorClient.class));
         return post(
-                new BranchEndpoint(batch -> new ReplyBatch(List.of()), new BearerSecret(secret), keys, true),
+                new BranchEndpoint(batch -> new ReplyBatch(List.of()), access(secret, true, true)),
                 body,
                 "Bearer " + secret);
     }
@@ -152,9 +159,7 @@ class BranchEndpointTest {
                     await(release);
                     return new ReplyBatch(List.of());
                 },
-                new BearerSecret(null),
-                null,
-                false);
+                access(null, false, false));
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<MockHttpServletResponse>> served = IntStream.range(0, REQUESTS)
                     .mapToObj(i -> threads.submit(() -> post(endpoint, NOTHING, null)))

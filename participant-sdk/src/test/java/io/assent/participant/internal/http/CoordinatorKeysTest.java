@@ -10,7 +10,9 @@ import static org.mockito.Mockito.when;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.protocol.api.CoordinatorSignature;
+import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.KeysView;
+import io.assent.transport.RotatingSecret;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -18,7 +20,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.springframework.mock.web.MockHttpServletRequest;
 
 /** Whom a participant takes for a coordinator by its signature. */
 class CoordinatorKeysTest {
@@ -26,10 +31,15 @@ class CoordinatorKeysTest {
     private static final long NOW = 1_800_000_000L;
     private static final String ID = "0123456789abcdef";
 
+    private static final String OWN = "https://bank-a-0/assent/v1/branches";
+    private static final String FALLBACK = "https://bank-a/assent/v1/branches";
+    private static final String SHOP = "https://shop/assent";
+    private static final String SECRET = "0123456789abcdef0123456789abcdef";
+
     private final KeyPair pair = newPair();
     private final CoordinatorClient coordinators = mock(CoordinatorClient.class);
-    private final CoordinatorKeys keys =
-            new CoordinatorKeys("bank-a", coordinators, InstantSource.fixed(Instant.ofEpochSecond(NOW)));
+    private final CoordinatorKeys keys = new CoordinatorKeys(
+            "bank-a", () -> List.of(OWN, FALLBACK), coordinators, InstantSource.fixed(Instant.ofEpochSecond(NOW)));
 
     private static KeyPair newPair() {
         try {
@@ -40,10 +50,15 @@ class CoordinatorKeysTest {
     }
 
     private void coordinatorsTell(KeyPair known) {
+        coordinatorsTell(known, null);
+    }
+
+    private void coordinatorsTell(KeyPair known, @Nullable Boolean bindsEndpoint) {
         String text = Base64.getEncoder().encodeToString(known.getPublic().getEncoded());
         when(coordinators.keys(any()))
                 .thenReturn(new KeysView(
-                        List.of(new KeysView.Key(ID, "n1", CoordinatorSignature.ALGORITHM, text)), List.of()));
+                        List.of(new KeysView.Key(ID, "n1", CoordinatorSignature.ALGORITHM, text, bindsEndpoint)),
+                        List.of()));
     }
 
     private String sign(KeyPair by, String participant, long until) {
@@ -55,9 +70,10 @@ class CoordinatorKeysTest {
         coordinatorsTell(pair);
         String signature = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.admit(signature)).isTrue();
-        assertThat(keys.admit(signature)).isTrue();
-        assertThat(keys.admit(sign(pair, "other", NOW + 10) + " " + signature)).isTrue();
+        assertThat(keys.admit(null, signature)).isTrue();
+        assertThat(keys.admit(null, signature)).isTrue();
+        assertThat(keys.admit(null, sign(pair, "other", NOW + 10) + " " + signature))
+                .isTrue();
         verify(coordinators, times(1)).keys(any());
     }
 
@@ -66,8 +82,8 @@ class CoordinatorKeysTest {
     void whatWasSignedForAnotherParticipantIsRefused() {
         coordinatorsTell(pair);
 
-        assertThat(keys.admit(sign(pair, "bank-b", NOW + 10))).isFalse();
-        assertThat(keys.admit(sign(pair, "bank-a 1", NOW + 10))).isFalse();
+        assertThat(keys.admit(null, sign(pair, "bank-b", NOW + 10))).isFalse();
+        assertThat(keys.admit(null, sign(pair, "bank-a 1", NOW + 10))).isFalse();
     }
 
     @Test
@@ -75,21 +91,105 @@ class CoordinatorKeysTest {
         coordinatorsTell(pair);
         String good = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.admit(sign(newPair(), "bank-a", NOW + 10))).isFalse();
-        assertThat(keys.admit(sign(pair, "bank-a", NOW - 1))).isFalse();
-        assertThat(keys.admit(good.replace("." + (NOW + 10), "." + (NOW + 99)))).isFalse();
-        assertThat(keys.admit(null)).isFalse();
-        assertThat(keys.admit("")).isFalse();
-        assertThat(keys.admit("Bearer x")).isFalse();
-        assertThat(keys.admit(good)).isTrue();
+        assertThat(keys.admit(null, sign(newPair(), "bank-a", NOW + 10))).isFalse();
+        assertThat(keys.admit(null, sign(pair, "bank-a", NOW - 1))).isFalse();
+        assertThat(keys.admit(null, good.replace("." + (NOW + 10), "." + (NOW + 99))))
+                .isFalse();
+        assertThat(keys.admit(null, null)).isFalse();
+        assertThat(keys.admit(null, "")).isFalse();
+        assertThat(keys.admit(null, "Bearer x")).isFalse();
+        assertThat(keys.admit(null, good)).isTrue();
     }
 
     @Test
     void withoutKeysNothingIsTaken() {
         when(coordinators.keys(any())).thenThrow(new CoordinatorUnavailableException("none", null));
 
-        assertThat(keys.admit(sign(pair, "bank-a", NOW + 10))).isFalse();
-        assertThat(keys.admit(sign(pair, "bank-a", NOW + 11))).isFalse();
+        assertThat(keys.admit(null, sign(pair, "bank-a", NOW + 10))).isFalse();
+        assertThat(keys.admit(null, sign(pair, "bank-a", NOW + 11))).isFalse();
         verify(coordinators, times(1)).keys(any());
+    }
+
+    private String signFor(String endpoint) {
+        return CoordinatorSignature.of(pair.getPrivate(), ID, "bank-a", endpoint, NOW + 10)
+                .toString();
+    }
+
+    @Test
+    void boundSignatureIsValidOnlyForThisInstancesUrls() {
+        coordinatorsTell(pair, true);
+
+        assertThat(keys.admit(signFor(OWN), null)).isTrue();
+        assertThat(keys.admit(signFor(FALLBACK), null)).isTrue();
+        assertThat(keys.admit(signFor(SHOP), null)).isFalse();
+    }
+
+    @Test
+    void unboundSignatureIsRejectedOnceItsSignerOffersTheBoundForm() {
+        coordinatorsTell(pair, true);
+        String unbound = sign(pair, "bank-a", NOW + 10);
+
+        assertThat(keys.admit(null, unbound)).isFalse();
+        assertThat(keys.admit(unbound, null)).isFalse();
+        assertThat(keys.admit(signFor(SHOP), unbound)).isFalse();
+    }
+
+    /** During a rolling upgrade, an old node relays the keys of new nodes without the flag. */
+    @Test
+    void boundSignatureProvesThatItsSignerOffersTheBoundForm() {
+        coordinatorsTell(pair, null);
+        String unbound = sign(pair, "bank-a", NOW + 10);
+        assertThat(keys.admit(null, unbound)).isTrue();
+
+        assertThat(keys.admit(signFor(OWN), unbound)).isTrue();
+
+        assertThat(keys.admit(null, unbound)).isFalse();
+    }
+
+    private static EndpointAccess.Sender identify(EndpointAccess access, Map<String, String> headers) {
+        MockHttpServletRequest request = new MockHttpServletRequest();
+        headers.forEach(request::addHeader);
+        return access.identify(request);
+    }
+
+    @Test
+    void boundSignatureReplacesASecretThatTheCoordinatorWithholds() {
+        coordinatorsTell(pair, null);
+        EndpointAccess access = new EndpointAccess(RotatingSecret.fixed(SECRET), keys, false, true, false);
+
+        assertThat(identify(access, Map.of(Headers.COORDINATOR_SIGNATURE, sign(pair, "bank-a", NOW + 10))))
+                .isEqualTo(EndpointAccess.Sender.UNKNOWN);
+        assertThat(identify(access, Map.of(Headers.ENDPOINT_SIGNATURE, signFor(OWN))))
+                .isEqualTo(EndpointAccess.Sender.COORDINATOR);
+        assertThat(identify(access, Map.of(Headers.ENDPOINT_SIGNATURE, signFor(OWN), "Authorization", "Bearer wrong")))
+                .isEqualTo(EndpointAccess.Sender.UNKNOWN);
+    }
+
+    @Test
+    void whatAPeerSendsToOneEndpointIsUselessAtAnother() {
+        RotatingSecret secret = RotatingSecret.fixed(SECRET);
+        EndpointAccess access = new EndpointAccess(secret, keys, true, false, true);
+        PeerSecret peer = new PeerSecret(secret, false);
+
+        assertThat(identify(access, peer.headersFor(OWN))).isEqualTo(EndpointAccess.Sender.PEER);
+        assertThat(identify(access, peer.headersFor(SHOP))).isEqualTo(EndpointAccess.Sender.UNKNOWN);
+        assertThat(identify(access, Map.of("Authorization", "Bearer " + SECRET)))
+                .isEqualTo(EndpointAccess.Sender.UNKNOWN);
+        assertThat(peer.headersFor(SHOP).toString()).doesNotContain(SECRET);
+    }
+
+    @Test
+    void anonymousCallerIsNoPeerWhereSignaturesAreRequired() {
+        assertThat(identify(new EndpointAccess(null, keys, true, false, true), Map.of()))
+                .isEqualTo(EndpointAccess.Sender.UNKNOWN);
+    }
+
+    @Test
+    void unguardedEndpointRejectsWebPages() {
+        EndpointAccess access = new EndpointAccess(null, keys, false, true, false);
+
+        assertThat(identify(access, Map.of())).isEqualTo(EndpointAccess.Sender.COORDINATOR);
+        assertThat(identify(access, Map.of("Origin", "http://rebound.example")))
+                .isEqualTo(EndpointAccess.Sender.UNKNOWN);
     }
 }

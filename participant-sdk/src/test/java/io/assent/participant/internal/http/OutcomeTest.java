@@ -96,7 +96,8 @@ class OutcomeTest extends InitiatorFixture {
             Coordinators known = new Coordinators(List.of(second.url(), coordinator.url()));
             known.leads(0, coordinator.url());
             coordinator.onBegin(problem(ProblemType.OVERLOADED));
-            CoordinatorHttp http = new CoordinatorHttp(null, Duration.ofSeconds(30), Duration.ofSeconds(30));
+            CoordinatorHttp http =
+                    new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(30), Duration.ofSeconds(30));
 
             assertThatThrownBy(() -> CoordinatorRetry.ask(
                             known,

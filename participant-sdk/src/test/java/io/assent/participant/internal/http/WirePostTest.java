@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.sun.net.httpserver.HttpServer;
 import io.assent.protocol.message.ReplyBatch;
+import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,8 +44,12 @@ class WirePostTest {
             }
         });
         server.start();
-        try (WirePost post = new WirePost(null, patience, patience)) {
-            post.send(URI.create("http://127.0.0.1:" + server.getAddress().getPort()), List.of(), ReplyBatch.class);
+        try (WirePost post = new WirePost(Tls.jvmDefault("unused"), patience, patience)) {
+            post.send(
+                    URI.create("http://127.0.0.1:" + server.getAddress().getPort()),
+                    Map.of(),
+                    List.of(),
+                    ReplyBatch.class);
         }
     }
 
