@@ -22,10 +22,10 @@ public final class ServerGroup implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Starts a server and adds it to the group. */
-    public Server start(Server server) {
+    /** Starts a server and adds it to the group. The extra arguments apply to this start only. */
+    public Server start(Server server, String... extraArguments) {
         servers.add(server);
-        server.start();
+        server.start(extraArguments);
         return server;
     }
 

@@ -1,0 +1,193 @@
+package io.assent.system.security;
+
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.system.ExtractedJar;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Three coordinators and two banks, configured as the security page of the manual describes: TLS from a private
+ * authority on every connection, a secret and roles for each client, and required signatures. Only bank-b is pinned to
+ * its host, and the participant secret is sent everywhere, so that the tests can try what an endpoint receives.
+ */
+final class SecuredCluster implements AutoCloseable {
+
+    /** The roles of each client. */
+    static final Map<String, String> CLIENTS = new TreeMap<>(Map.of(
+            "coordinators", "NODE",
+            "bank-a", "INITIATOR,PARTICIPANT",
+            "bank-b", "INITIATOR,PARTICIPANT",
+            "shop", "INITIATOR",
+            "anna", "OPERATOR",
+            "prometheus", "VIEWER"));
+
+    /** The holder of the secret that all participants share. */
+    static final String PARTICIPANTS = "participants";
+
+    private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+    final PrivateAuthority authority;
+    final SecretFiles secrets;
+    final List<Server> coordinators = new ArrayList<>();
+    final List<Server> banks = new ArrayList<>();
+
+    private final Path directory;
+    private final ServerGroup servers;
+    private final Map<String, URI> urls = new HashMap<>();
+    private final Map<String, Integer> raftPorts = new HashMap<>();
+    private final HttpClient http;
+
+    SecuredCluster(Path directory) throws IOException {
+        this.directory = directory;
+        this.servers = new ServerGroup(directory);
+        this.authority = new PrivateAuthority(directory.resolve("certificates"));
+        Set<String> holders = new HashSet<>(CLIENTS.keySet());
+        holders.add(PARTICIPANTS);
+        this.secrets = new SecretFiles(directory.resolve("secrets"), holders);
+        for (String name : List.of("n1", "n2", "n3", "bank-a", "bank-b", "test")) {
+            authority.issue(name);
+            urls.put(name, URI.create("https://127.0.0.1:" + Ports.free()));
+        }
+        NODES.forEach(node -> raftPorts.put(node, Ports.free()));
+        this.http = HttpClient.newBuilder()
+                .sslContext(authority.bundle("test").createSslContext())
+                .build();
+    }
+
+    void start() {
+        for (String node : NODES) {
+            coordinators.add(start(node, TestJars.coordinator(), coordinatorArguments(node)));
+        }
+        for (String bank : List.of("bank-a", "bank-b")) {
+            banks.add(start(bank, TestJars.bank(), bankArguments(bank)));
+        }
+        for (Server server : all()) {
+            server.awaitReady(Timeouts.CONDITION, () -> isReady(server));
+        }
+    }
+
+    private Server start(String name, ExtractedJar jar, List<String> own) {
+        List<String> arguments = new ArrayList<>(own);
+        arguments.addAll(authority.bundleArguments(name));
+        arguments.add("--server.ssl.bundle=own");
+        return servers.start(name, urls.get(name), jar.program(), arguments);
+    }
+
+    private List<String> coordinatorArguments(String node) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "--assent.node.id=" + node,
+                "--assent.node.data-dir=" + directory.resolve(node),
+                // An election on a busy machine would abort transfers for a reason that these tests are not about.
+                "--assent.raft.election.timeout-min=3s",
+                "--assent.raft.election.timeout-max=6s",
+                "--assent.raft.ssl-bundle=own",
+                "--assent.delivery.ssl-bundle=own",
+                "--assent.security.participant-secret-file=" + secrets.file(PARTICIPANTS),
+                "--assent.security.participant-hosts.bank-b="
+                        + urls.get("bank-b").getAuthority()));
+        for (int i = 0; i < NODES.size(); i++) {
+            String prefix = "--assent.cluster.nodes[" + i + "].";
+            String id = NODES.get(i);
+            arguments.addAll(List.of(
+                    prefix + "id=" + id,
+                    prefix + "url=" + urls.get(id),
+                    prefix + "raft=127.0.0.1:" + raftPorts.get(id)));
+        }
+        List<String> names = List.copyOf(CLIENTS.keySet());
+        for (int i = 0; i < names.size(); i++) {
+            String prefix = "--assent.security.clients[" + i + "].";
+            String name = names.get(i);
+            arguments.addAll(List.of(
+                    prefix + "name=" + name,
+                    prefix + "roles=" + CLIENTS.get(name),
+                    prefix + "secret-file=" + secrets.file(name)));
+            if (CLIENTS.get(name).contains("PARTICIPANT")) {
+                arguments.add(prefix + "participants=" + name);
+            }
+        }
+        return arguments;
+    }
+
+    private List<String> bankArguments(String bank) {
+        List<String> arguments = new ArrayList<>(servers.databaseOf(bank).arguments());
+        arguments.addAll(List.of(
+                "--assent.participant.id=" + bank,
+                "--assent.participant.peers=true",
+                "--assent.participant.direct-vote-timeout=10s",
+                "--assent.coordinators="
+                        + NODES.stream().map(node -> urls.get(node).toString()).collect(Collectors.joining(",")),
+                "--assent.security.ssl-bundle=own",
+                "--assent.security.client-secret-file=" + secrets.file(bank),
+                "--assent.security.secret-file=" + secrets.file(PARTICIPANTS),
+                "--assent.security.require-signature=true",
+                "--bank.transfer.prepare-early=" + bank.equals("bank-a"),
+                "--spring.http.clients.ssl.bundle=own"));
+        return arguments;
+    }
+
+    private boolean isReady(Server server) {
+        try {
+            return send("GET", server.url() + "/actuator/health/readiness", "", Map.of())
+                            .statusCode()
+                    == 200;
+        } catch (UncheckedIOException e) {
+            return false;
+        }
+    }
+
+    List<Server> all() {
+        return Stream.concat(coordinators.stream(), banks.stream()).toList();
+    }
+
+    /** Returns every port on which the server accepts TLS connections. */
+    List<Integer> ports(Server server) {
+        return Stream.concat(Stream.of(server.url().getPort()), Stream.ofNullable(raftPorts.get(server.name())))
+                .toList();
+    }
+
+    /** Returns the header with the holder's current secret. */
+    Map<String, String> as(String holder) {
+        return Map.of("Authorization", "Bearer " + secrets.secret(holder));
+    }
+
+    /** Sends a request. Single quotes in the JSON body stand for double quotes. */
+    HttpResponse<String> send(String method, String url, String json, Map<String, String> headers) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url))
+                .timeout(Timeouts.CONDITION)
+                .header("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
+        headers.forEach(request::header);
+        try {
+            return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        servers.close();
+        http.shutdownNow();
+    }
+}
