@@ -7,18 +7,29 @@ import io.assent.protocol.api.TransactionsView;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a search found as a table for spreadsheets (RFC 4180). They take a cell that begins with certain characters for a
- * formula, and names and labels are texts of users: such a cell gets an apostrophe in front, by which it stays text.
+ * Formats search results as CSV (RFC 4180).
+ *
+ * <p>Names, labels and messages come from clients. An apostrophe is inserted wherever a spreadsheet could read such text
+ * as a formula.
  */
 final class CsvForm {
 
     private static final String END = "\r\n";
-    private static final String FORMULAS = "=+-@\t\r";
+
+    /**
+     * Matches the positions that need an apostrophe. A spreadsheet that splits at semicolons or tabs ignores the quotes
+     * around a value, so a cell can also start after one of these separators or a line break. It may then strip leading
+     * spaces and quotes. Some locales also accept the full-width forms of the formula signs.
+     */
+    private static final Pattern FORMULA_START = Pattern.compile(
+            "^(?=[\\t\\r\\n])|(?:^|(?<=[;\\t\\r\\n]))(?=[\\p{Zs}\"]*[-=+@\\uFF0D\\uFF1D\\uFF0B\\uFF20])");
+
     private static final List<String> COLUMNS = List.of(
             "id",
             "name",
@@ -102,7 +113,7 @@ final class CsvForm {
         if (value == null || value.isEmpty()) {
             return "";
         }
-        String text = FORMULAS.indexOf(value.charAt(0)) < 0 ? value : "'" + value;
+        String text = FORMULA_START.matcher(value).replaceAll("'");
         return text.chars().anyMatch(c -> c == '"' || c == ',' || c == '\r' || c == '\n')
                 ? '"' + text.replace("\"", "\"\"") + '"'
                 : text;

@@ -38,9 +38,29 @@ class CsvFormTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"=1+1", "+1", "-1", "@SUM(A1)", "\tx"})
+    @ValueSource(strings = {"=1+1", "+1", "-1", "@SUM(A1)", "\tx", " =1+1", "＝1+1", "＋1", "－1", "＠SUM(A1)"})
     void aTextThatLooksLikeAFormulaStaysText(String name) {
         assertThat(nameAsCell(name)).isEqualTo("'" + name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"=1+1", "+1", "-1", "@SUM(A1)", "  =1+1", "＝1+1"})
+    void neutralizesAFormulaAfterASeparatorOrALineBreak(String formula) {
+        assertThat(nameAsCell("x;" + formula)).isEqualTo("x;'" + formula);
+        assertThat(nameAsCell("x\t" + formula)).isEqualTo("x\t'" + formula);
+        assertThat(nameAsCell("x\r" + formula)).isEqualTo("\"x\r'" + formula + '"');
+        assertThat(nameAsCell("\n" + formula)).isEqualTo("\"'\n'" + formula + '"');
+    }
+
+    @Test
+    void neutralizesEveryFormulaInAValue() {
+        assertThat(nameAsCell("=1;=2;\"=3")).isEqualTo("\"'=1;'=2;'\"\"=3\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a-b", "a=b", "a; b", "a;", "anna@example.org"})
+    void leavesOtherTextUnchanged(String name) {
+        assertThat(nameAsCell(name)).isEqualTo(name);
     }
 
     @Test
