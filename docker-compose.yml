@@ -4,25 +4,35 @@
 # A coordinator's volume holds its log and its acceptors (docs/acceptors.md): delete all three volumes or none.
 # The secrets are for trying things out: set ASSENT_SECRET (32 characters or more) and BANK_PASSWORD to some of your own.
 
+# The Temurin image contains neither wget nor curl, so the check uses only bash built-ins. Compose replaces $$ with $.
+x-readiness: &readiness
+  test:
+    - CMD
+    - bash
+    - -c
+    - >-
+      exec 3<>/dev/tcp/127.0.0.1/8080 &&
+      printf 'GET /actuator/health/readiness HTTP/1.0\r\nHost: 127.0.0.1:8080\r\n\r\n' >&3 &&
+      read -r -t 2 _ status _ <&3 &&
+      echo "HTTP status $$status" &&
+      [[ $$status == 200* ]]
+  interval: 5s
+  timeout: 5s
+  retries: 24
+
 x-coordinator: &coordinator
   image: eclipse-temurin:25-jre
   working_dir: /data
   restart: on-failure
   stop_grace_period: 40s
-  healthcheck:
-    test: ["CMD-SHELL", "wget -q -O /dev/null http://127.0.0.1:8080/actuator/health/readiness"]
-    interval: 5s
-    retries: 24
+  healthcheck: *readiness
 
 x-bank: &bank
   image: eclipse-temurin:25-jre
   working_dir: /data
   restart: on-failure
   stop_grace_period: 40s
-  healthcheck:
-    test: ["CMD-SHELL", "wget -q -O /dev/null http://127.0.0.1:8080/actuator/health/readiness"]
-    interval: 5s
-    retries: 24
+  healthcheck: *readiness
 
 x-nodes: &nodes
   ASSENT_SECURITY_SECRET: ${ASSENT_SECRET:-only-for-trying-things-out-0123456789}

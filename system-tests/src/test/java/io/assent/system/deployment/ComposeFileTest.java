@@ -2,18 +2,33 @@ package io.assent.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
+import io.assent.launcher.Command;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.TestDatabases;
+import io.assent.system.Timeouts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
-/** Verifies that the Compose file is valid and starts the same servers as the demo. */
+/** Verifies that the Compose file is valid, starts the same servers as the demo and has working health checks. */
 class ComposeFileTest {
 
     private static final Path FILE =
@@ -52,5 +67,80 @@ class ComposeFileTest {
     @SystemTest
     void isValid() {
         new RequiredProgram("docker-compose", "docker-compose").check("-f", FILE.toString(), "config", "--quiet");
+    }
+
+    @Test
+    @SystemTest
+    void healthCheckSucceedsOnlyWhileTheServerIsReady(@TempDir Path bin) throws IOException {
+        AtomicInteger status = new AtomicInteger(200);
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/actuator/health/readiness", exchange -> {
+            exchange.sendResponseHeaders(status.get(), -1);
+            exchange.close();
+        });
+        server.start();
+        try {
+            Command check = healthCheck(server.getAddress().getPort(), bin);
+            assertThat(runUntilAnswered(check).status()).isZero();
+
+            status.set(503);
+            assertThat(runUntilAnswered(check)).isEqualTo(new Command.Result(1, "HTTP status 503\n"));
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    @SystemTest
+    void healthCheckFailsOnAClosedPort(@TempDir Path bin) throws IOException {
+        Command.Result result = healthCheck(Ports.free(), bin).run();
+
+        assertThat(result.succeeded()).isFalse();
+        assertThat(result.output()).contains("Connection refused");
+    }
+
+    @Test
+    @SystemTest
+    void healthCheckFailsOnASilentServer(@TempDir Path bin) throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Command.Result result = healthCheck(silent.getLocalPort(), bin).run();
+
+            assertThat(result.succeeded()).isFalse();
+            assertThat(result.output()).isEmpty();
+        }
+    }
+
+    /** Retries a check that timed out, as Docker does. Such a check prints nothing. */
+    private static Command.Result runUntilAnswered(Command check) {
+        return Polling.untilPresent(
+                "the health check prints a result",
+                Timeouts.CONDITION,
+                () -> Optional.of(check.run()).filter(result -> !result.output().isEmpty()));
+    }
+
+    /** Returns the health check of the Java services for another port, with nothing but bash on its PATH. */
+    private static Command healthCheck(int port, Path bin) throws IOException {
+        JsonNode compose = JsonMapper.shared().valueToTree(new Yaml().load(Files.readString(FILE)));
+        List<JsonNode> checks = compose.path("services")
+                .valueStream()
+                .filter(service -> service.path("image").asString().startsWith("eclipse-temurin"))
+                .map(service -> service.at("/healthcheck/test"))
+                .toList();
+        assertThat(checks).hasSize(5).containsOnly(checks.getFirst());
+        assertThat(checks.getFirst().toString().replace("$$", ""))
+                .as("Compose would substitute a single $")
+                .doesNotContain("$");
+
+        Files.createSymbolicLink(bin.resolve("bash"), Path.of("/bin/bash"));
+        List<String> command = new ArrayList<>(List.of("/usr/bin/env", "-i", "PATH=" + bin));
+        if (checks.getFirst().path(0).asString().equals("CMD-SHELL")) {
+            command.addAll(List.of("/bin/sh", "-c"));
+        }
+        checks.getFirst()
+                .valueStream()
+                .skip(1)
+                .map(word -> word.asString().replace("$$", "$").replace("8080", String.valueOf(port)))
+                .forEach(command::add);
+        return Command.of(command).timeout(Timeouts.CONDITION);
     }
 }
