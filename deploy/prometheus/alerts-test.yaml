@@ -58,6 +58,7 @@ tests:
   - name: participants in trouble
     interval: 30s
     input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
       - {series: 'assent_indoubt_age_seconds{job="banks", instance="a", participant="bank-a"}', values: '0+30x60'}
       - {series: 'assent_participant_notices_total{job="banks", instance="a", participant="bank-a", kind="expired_in_doubt", alert="true"}', values: '0x20 1x40'}
     promql_expr_test:
@@ -66,3 +67,45 @@ tests:
         exp_samples:
           - {value: 1, labels: '{alertname="AssentBranchInDoubt", participant="bank-a"}'}
           - {value: 1, labels: '{alertname="AssentOperatorMustLook", participant="bank-a"}'}
+
+  - name: every node stops responding, and service discovery later drops the targets
+    interval: 30s
+    input_series:
+      - {series: 'up{job="assent", instance="n1"}', values: '1x9 0x9 stale'}
+      - {series: 'up{job="assent", instance="n2"}', values: '1x9 0x9 stale'}
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x9 stale'}
+      - {series: 'assent_leader{job="assent", instance="n2", group="0"}', values: '0x9 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 4m, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentClusterDown", severity="critical"}'}
+          - {value: 2, labels: '{alertname="AssentNodeDown", severity="warning"}'}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentClusterDown", severity="critical"}'}
+
+  - name: certificates with 30, 10 and 2 days left, an expired one, a renewed one, and one of an unrelated application
+    interval: 30s
+    input_series:
+      - {series: 'up{job="assent", instance="n1"}', values: '1x60'}
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
+      - {series: 'assent_participant_branches{job="banks", instance="a", participant="bank-a", state="prepared"}', values: '0x60'}
+      - {series: 'ssl_chain_expiry_seconds{job="assent", instance="n1", bundle="server", source="keystore", chain="ssl", certificate="01"}', values: '2592000-30x60'}
+      - {series: 'ssl_chain_expiry_seconds{job="assent", instance="n1", bundle="server", source="truststore", chain="ssl", certificate="02"}', values: '864000-30x60'}
+      - {series: 'ssl_chain_expiry_seconds{job="assent", instance="n1", bundle="nodes", source="keystore", chain="ssl", certificate="03"}', values: '172800-30x60'}
+      - {series: 'ssl_chain_expiry_seconds{job="banks", instance="a", bundle="expired", source="keystore", chain="ssl", certificate="04"}', values: '0-30x60'}
+      - {series: 'ssl_chain_expiry_seconds{job="banks", instance="a", bundle="renewed", source="keystore", chain="ssl", certificate="05"}', values: '3600-30x20 stale'}
+      - {series: 'ssl_chain_expiry_seconds{job="banks", instance="a", bundle="renewed", source="keystore", chain="ssl", certificate="06"}', values: '_x21 7776000-30x39'}
+      - {series: 'ssl_chain_expiry_seconds{job="wiki", instance="w", bundle="unrelated", source="keystore", chain="ssl", certificate="07"}', values: '0-30x60'}
+    promql_expr_test:
+      - expr: count by (alertname, severity, bundle, source) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentCertificateExpiresSoon", severity="warning", bundle="server", source="truststore"}'}
+          - {value: 1, labels: '{alertname="AssentCertificateExpiresSoon", severity="warning", bundle="nodes", source="keystore"}'}
+          - {value: 1, labels: '{alertname="AssentCertificateExpiresSoon", severity="warning", bundle="expired", source="keystore"}'}
+          - {value: 1, labels: '{alertname="AssentCertificateExpiryImminent", severity="critical", bundle="nodes", source="keystore"}'}
+          - {value: 1, labels: '{alertname="AssentCertificateExpiryImminent", severity="critical", bundle="expired", source="keystore"}'}

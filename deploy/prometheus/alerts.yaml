@@ -12,6 +12,16 @@ groups:
           summary: "Coordinator {{ $labels.instance }} does not answer. A cluster of three goes on with two, and stops with one."
           runbook: docs/runbook.md#a-coordinator-does-not-start-or-ends-by-itself
 
+      # When no node reports metrics, AssentNoLeader has no series to evaluate. Neither has AssentNodeDown once service
+      # discovery has dropped the targets.
+      - alert: AssentClusterDown
+        expr: absent(assent_leader{job="assent"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No coordinator reports metrics. Either all coordinators are down, or Prometheus cannot scrape them."
+          runbook: docs/runbook.md#all-coordinators-are-down
+
       - alert: AssentNoLeader
         expr: sum by (job, group) (assent_leader) == 0
         for: 30s
@@ -104,3 +114,26 @@ groups:
         annotations:
           summary: "A branch of {{ $labels.participant }} ended, or may end, otherwise than its transaction: {{ $labels.kind }}."
           runbook: docs/runbook.md#an-operator-must-look
+
+  # Any Spring Boot application with an SSL bundle exports this metric. The rules select coordinators and participants.
+  - name: assent-certificates
+    rules:
+      - alert: AssentCertificateExpiresSoon
+        expr: |
+          min by (job, instance, bundle, source) (ssl_chain_expiry_seconds) < 14 * 86400
+            and on (job, instance) (up{job="assent"} or assent_participant_branches)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate in the {{ $labels.source }} of SSL bundle {{ $labels.bundle }} on {{ $labels.instance }} has expired or expires within 14 days."
+          runbook: docs/runbook.md#a-certificate-is-about-to-expire
+
+      - alert: AssentCertificateExpiryImminent
+        expr: |
+          min by (job, instance, bundle, source) (ssl_chain_expiry_seconds) < 3 * 86400
+            and on (job, instance) (up{job="assent"} or assent_participant_branches)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate in the {{ $labels.source }} of SSL bundle {{ $labels.bundle }} on {{ $labels.instance }} has expired or expires within 3 days."
+          runbook: docs/runbook.md#a-certificate-is-about-to-expire

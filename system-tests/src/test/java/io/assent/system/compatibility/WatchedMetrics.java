@@ -34,9 +34,12 @@ final class WatchedMetrics {
     /** The metric and labels that Prometheus itself adds to the scraped data. */
     private static final Set<String> ADDED_BY_PROMETHEUS = Set.of("up", "job", "instance");
 
+    /** Exists only on a server with an SSL bundle. {@code HelmCoordinatorIT} verifies it. */
+    private static final String CERTIFICATE_EXPIRY = "ssl_chain_expiry_seconds";
+
     private WatchedMetrics() {}
 
-    /** Returns the names that the alerts and the dashboard query. */
+    /** Returns the names that the alerts and the dashboard query from servers without TLS. */
     static Set<String> queried() throws IOException {
         List<String> expressions = new ArrayList<>();
         for (Path file : QUERY_FILES) {
@@ -48,6 +51,7 @@ final class WatchedMetrics {
             METRIC.matcher(GROUPINGS_AND_RANGES.matcher(expression).replaceAll(" "))
                     .results()
                     .filter(metric -> !OPERATORS.contains(metric.group(1)))
+                    .filter(metric -> !metric.group(1).equals(CERTIFICATE_EXPIRY))
                     .forEach(metric -> add(metric, names));
         }
         return names;
