@@ -28,4 +28,6 @@ ENV SERVER_ADDRESS=0.0.0.0 \
 # No HEALTHCHECK: it would have to know port and TLS. docker-compose.yml and the Helm chart ask /actuator/health/readiness.
 # With a read-only root file system it needs a /tmp of its own: docker run --read-only --tmpfs /tmp
 # The log's transport still uses sun.misc.Unsafe; Java would warn of it at each start.
-ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "--sun-misc-unsafe-memory-access=allow", "@/assent/options", "-jar", "/assent/assent.jar"]
+# TrimNativeHeapInterval releases unused native memory. It is not in jvm.options because early Java 21 updates reject it.
+ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:TrimNativeHeapInterval=10000", "--sun-misc-unsafe-memory-access=allow", \
+    "@/assent/options", "-jar", "/assent/assent.jar"]
