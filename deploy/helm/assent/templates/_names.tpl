@@ -3,8 +3,14 @@ app.kubernetes.io/name: assent
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{/* The name of the Secret with the shared secret. Empty if the cluster has no shared secret. */}}
 {{- define "assent.secret" -}}
-{{ .Values.existingSecret | default .Release.Name }}
+{{ if or .Values.existingSecret .Values.secret }}{{ .Values.existingSecret | default .Release.Name }}{{ end }}
+{{- end }}
+
+{{/* The URL scheme of the REST API. */}}
+{{- define "assent.scheme" -}}
+{{ if (.Values.tls).certificate }}https{{ else }}http{{ end }}
 {{- end }}
 
 {{/* Where a node is reached: its number comes before. */}}

@@ -4,6 +4,7 @@
 {{- if not (has .Values.antiAffinity (list "required" "preferred")) }}
 {{- fail "antiAffinity must be required or preferred." }}
 {{- end }}
+{{- $scheme := include "assent.scheme" . | upper }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -12,7 +13,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.nodes }}
-  # At once: none is ready before a majority runs. Updates still go one by one.
+  # OrderedReady would not recreate a pod while one with a lower ordinal is down, which can keep a majority from returning.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "assent.labels" . | nindent 6 }}
@@ -57,50 +58,32 @@ spec:
       {{- end }}
       containers:
         - name: coordinator
-          image: "{{ required "Set image.repository." .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ required "Set image.repository." .Values.image.repository }}:{{ include "assent.scalar" (list "image.tag" (.Values.image.tag | default .Chart.AppVersion)) }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
-            - --assent.node.id=$(POD)
-            - --assent.security.secret-file=/secret/secret
-            - {{ printf "--assent.delivery.allowed-hosts=%s" (required "Set allowedHosts to the hosts of the participants." .Values.allowedHosts | join ",") | quote }}
-            {{- if not (hasKey .Values.settings "assent.cluster.replicas") }}
-            - --assent.cluster.replicas={{ .Values.nodes }}
-            {{- end }}
-            {{- range $i := until (int .Values.nodes) }}
-            {{- $node := printf "%s-%d" $.Release.Name $i }}
-            - --assent.cluster.nodes[{{ $i }}].id={{ $node }}
-            - --assent.cluster.nodes[{{ $i }}].url=http://{{ $node }}.{{ include "assent.domain" $ }}:8080
-            - --assent.cluster.nodes[{{ $i }}].raft={{ $node }}.{{ include "assent.domain" $ }}:9080
-            {{- end }}
-            {{- if .Values.raft.certificate }}
-            - --assent.raft.ssl-bundle=nodes
-            - --spring.ssl.bundle.pem.nodes.keystore.certificate=file:/certificate/tls.crt
-            - --spring.ssl.bundle.pem.nodes.keystore.private-key=file:/certificate/tls.key
-            - --spring.ssl.bundle.pem.nodes.truststore.certificate=file:/certificate/ca.crt
-            {{- else }}
-            - --assent.raft.open=true
-            {{- end }}
-            {{- range $name, $value := .Values.settings }}
-            - {{ printf "--%s=%v" $name $value | quote }}
-            {{- end }}
+            {{- include "assent.arguments" . | trim | nindent 12 }}
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: http, containerPort: 8080}
             - {name: raft, containerPort: 9080}
           # A node replays its log first; afterwards it stays ready without a leader, for it still tells outcomes.
           startupProbe:
-            httpGet: {path: /actuator/health/liveness, port: http}
+            httpGet: {path: /actuator/health/liveness, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5
+            timeoutSeconds: 5
             failureThreshold: 60
           livenessProbe:
-            httpGet: {path: /actuator/health/liveness, port: http}
+            httpGet: {path: /actuator/health/liveness, port: http, scheme: {{ $scheme }}}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /actuator/health/readiness, port: http}
+            httpGet: {path: /actuator/health/readiness, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
           resources: {{- toYaml .Values.resources | nindent 12 }}
@@ -108,21 +91,52 @@ spec:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
+          # No mount uses subPath, because Kubernetes does not update such a mount when its Secret changes.
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
+            {{- if include "assent.secret" . }}
             - {name: secret, mountPath: /secret, readOnly: true}
+            {{- end }}
+            {{- range $i, $client := .Values.clients }}
+            {{- if $client.existingSecret }}
+            - {name: client-{{ $i }}, mountPath: "/clients/{{ $client.name }}", readOnly: true}
+            {{- end }}
+            {{- end }}
             {{- if .Values.raft.certificate }}
             - {name: certificate, mountPath: /certificate, readOnly: true}
+            {{- end }}
+            {{- if (.Values.tls).certificate }}
+            - {name: tls, mountPath: /tls, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- with include "assent.secret" . }}
         - name: secret
-          secret: {secretName: {{ include "assent.secret" . }}}
-        {{- if .Values.raft.certificate }}
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- range $i, $client := .Values.clients }}
+        {{- if $client.existingSecret }}
+        - name: client-{{ $i }}
+          secret:
+            secretName: {{ quote $client.existingSecret }}
+            items: [{key: {{ $client.key | default "secret" | quote }}, path: secret}]
+        {{- end }}
+        {{- end }}
+        {{- with .Values.raft.certificate }}
         - name: certificate
-          secret: {secretName: {{ .Values.raft.certificate }}}
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with (.Values.tls).certificate }}
+        - name: tls
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -130,6 +144,6 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources: {requests: {storage: {{ .Values.storage.size }}}}

@@ -1,7 +1,12 @@
-{{- if not .Values.existingSecret }}
-{{- $secret := required "Set existingSecret, or secret to 32 characters or more." .Values.secret }}
-{{- if lt (len $secret) 32 }}
-{{- fail "secret must have at least 32 characters." }}
+{{- if and .Values.secret (not .Values.existingSecret) }}
+{{- $secrets := regexFindAll "\\S+" (toString .Values.secret) -1 }}
+{{- if not (has (len $secrets) (list 1 2)) }}
+{{- fail "secret must contain one value, or two values separated by white space during a rotation." }}
+{{- end }}
+{{- range $secrets }}
+{{- if lt (len .) 32 }}
+{{- fail "Each value in secret must have at least 32 characters." }}
+{{- end }}
 {{- end }}
 apiVersion: v1
 kind: Secret
@@ -9,5 +14,5 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "assent.labels" . | nindent 4 }}
 stringData:
-  secret: {{ $secret | quote }}
+  secret: {{ .Values.secret | quote }}
 {{- end }}

@@ -7,7 +7,7 @@ metadata:
 spec:
   selector: {{- include "assent.labels" . | nindent 4 }}
   ports:
-    - {name: http, port: 8080, targetPort: http}
+    - {name: {{ include "assent.scheme" . }}, port: 8080, targetPort: http}
 ---
 # Gives each coordinator a name of its own. They must find each other before they are ready.
 apiVersion: v1
@@ -20,5 +20,5 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "assent.labels" . | nindent 4 }}
   ports:
-    - {name: http, port: 8080, targetPort: http}
+    - {name: {{ include "assent.scheme" . }}, port: 8080, targetPort: http}
     - {name: raft, port: 9080, targetPort: raft}

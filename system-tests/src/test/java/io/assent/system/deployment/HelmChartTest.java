@@ -5,24 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.LintResult;
-import com.marcnuri.helm.TemplateCommand;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Renders the chart with Helm, used as a library. No Kubernetes cluster is contacted. */
 @EnabledOnOs(
@@ -32,51 +27,19 @@ import tools.jackson.databind.json.JsonMapper;
 @SystemTest
 class HelmChartTest {
 
-    private static final Path CHART =
-            Path.of("..", "deploy", "helm", "assent").toAbsolutePath().normalize();
-    private static final JsonMapper JSON = JsonMapper.builder().build();
-
     private static final List<String> REQUIRED_VALUES = List.of(
             "image.repository=registry/assent",
             "secret=0123456789abcdef0123456789abcdef",
             "allowedHosts[0]=*.shop.svc",
             "raft.certificate=nodes");
 
-    /** Returns the manifests that the chart renders for the release "tx" in the namespace "shop". */
-    private static List<JsonNode> render(List<String> values) {
-        TemplateCommand template = new Helm(CHART).template().withName("tx").withNamespace("shop");
-        for (String value : values) {
-            String[] parts = value.split("=", 2);
-            template.set(parts[0], parts[1]);
-        }
-        return StreamSupport.stream(new Yaml().loadAll(template.call()).spliterator(), false)
-                .filter(Objects::nonNull)
-                .<JsonNode>map(JSON::valueToTree)
-                .toList();
-    }
-
     private static List<String> requiredValuesWith(String... more) {
         return Stream.concat(REQUIRED_VALUES.stream(), Stream.of(more)).toList();
     }
 
-    private static JsonNode firstOfKind(String kind, List<JsonNode> documents) {
-        return documents.stream()
-                .filter(document -> document.path("kind").asString().equals(kind))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static List<String> arguments(List<JsonNode> documents) {
-        return firstOfKind("StatefulSet", documents)
-                .at("/spec/template/spec/containers/0/args")
-                .valueStream()
-                .map(JsonNode::asString)
-                .toList();
-    }
-
     @Test
     void chartPassesStrictLint() {
-        LintResult result = new Helm(CHART).lint().strict().call();
+        LintResult result = new Helm(RenderedChart.CHART).lint().strict().call();
 
         assertThat(result.isFailed())
                 .as(String.join("\n", result.getMessages()))
@@ -87,7 +50,8 @@ class HelmChartTest {
     void chartPassesOnlyDocumentedProperties() throws IOException {
         String manual = Files.readString(Path.of("..", "docs", "configuration.md"));
 
-        List<String> arguments = arguments(render(requiredValuesWith("settings.assent\\.log\\.retention=48h")));
+        List<String> arguments = RenderedChart.withSet(requiredValuesWith("settings.assent\\.log\\.retention=48h"))
+                .arguments();
 
         assertThat(arguments).contains("--assent.log.retention=48h");
         assertThat(arguments)
@@ -98,20 +62,20 @@ class HelmChartTest {
 
     @Test
     void coordinatorsAddressEachOtherThroughTheHeadlessService() {
-        List<JsonNode> documents = render(requiredValuesWith("nodes=5"));
-        JsonNode statefulSet = firstOfKind("StatefulSet", documents);
+        RenderedChart chart = RenderedChart.withSet(requiredValuesWith("nodes=5"));
+        JsonNode statefulSet = chart.statefulSet();
 
         assertThat(statefulSet.at("/spec/replicas").asInt()).isEqualTo(5);
         assertThat(statefulSet.at("/spec/serviceName").asString()).isEqualTo("tx-nodes");
-        assertThat(documents).anySatisfy(document -> {
+        assertThat(chart.documents()).anySatisfy(document -> {
             assertThat(document.at("/metadata/name").asString()).isEqualTo("tx-nodes");
             assertThat(document.at("/spec/clusterIP").asString()).isEqualTo("None");
             assertThat(document.at("/spec/publishNotReadyAddresses").asBoolean())
                     .isTrue();
         });
-        assertThat(arguments(documents))
+        assertThat(chart.arguments())
                 .contains(
-                        "--assent.node.id=$(POD)",
+                        "--assent.node.id=tx-0",
                         "--assent.cluster.replicas=5",
                         "--assent.cluster.nodes[4].id=tx-4",
                         "--assent.cluster.nodes[4].url=http://tx-4.tx-nodes.shop.svc.cluster.local:8080",
@@ -121,11 +85,11 @@ class HelmChartTest {
 
     @Test
     void everySelectorMatchesTheCoordinators() {
-        List<JsonNode> documents = render(REQUIRED_VALUES);
-        JsonNode labels = firstOfKind("StatefulSet", documents).at("/spec/template/metadata/labels");
+        RenderedChart chart = RenderedChart.withSet(REQUIRED_VALUES);
+        JsonNode labels = chart.statefulSet().at("/spec/template/metadata/labels");
 
         List<JsonNode> selectors = new ArrayList<>();
-        for (JsonNode document : documents) {
+        for (JsonNode document : chart.documents()) {
             selectors.addAll(document.findValues("matchLabels"));
             if (document.path("kind").asString().equals("Service")) {
                 selectors.add(document.at("/spec/selector"));
@@ -138,10 +102,10 @@ class HelmChartTest {
     @ParameterizedTest
     @CsvSource({"raft.certificate=nodes, 4", "raft.open=true, 3"})
     void everyMountHasItsVolume(String raft, int count) {
-        JsonNode statefulSet = firstOfKind(
-                "StatefulSet",
-                render(Stream.concat(REQUIRED_VALUES.stream().limit(3), Stream.of(raft))
-                        .toList()));
+        JsonNode statefulSet = RenderedChart.withSet(
+                        Stream.concat(REQUIRED_VALUES.stream().limit(3), Stream.of(raft))
+                                .toList())
+                .statefulSet();
         List<String> volumes = Stream.of("/spec/template/spec/volumes", "/spec/volumeClaimTemplates")
                 .flatMap(path -> statefulSet.at(path).valueStream())
                 .map(volume ->
@@ -171,6 +135,6 @@ class HelmChartTest {
                         REQUIRED_VALUES.stream().filter(required -> !required.startsWith(name)), Stream.of(value))
                 .toList();
 
-        assertThatThrownBy(() -> render(values)).hasMessageContaining(message);
+        assertThatThrownBy(() -> RenderedChart.withSet(values)).hasMessageContaining(message);
     }
 }

@@ -1,0 +1,206 @@
+package io.assent.system.deployment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.protocol.SystemTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+
+/** Verifies how the chart turns a values file into the coordinator's arguments and volumes. */
+@EnabledOnOs(
+        value = OS.LINUX,
+        architectures = "amd64",
+        disabledReason = "skipped: Helm is here for Linux on amd64 only")
+@SystemTest
+class HelmValuesTest {
+
+    private static final String REQUIRED = """
+            image: {repository: registry/assent}
+            allowedHosts: ["*.shop.svc"]
+            raft: {certificate: nodes-tls}
+            """;
+    private static final String SHARED_SECRET = REQUIRED + "existingSecret: shared\n";
+    private static final String ROLES_ONLY = REQUIRED + """
+            clients:
+              - {name: coordinators, roles: [NODE], existingSecret: nodes}
+              - {name: bank-a, roles: [PARTICIPANT], participants: [bank-a], existingSecret: banks, key: a}
+            """;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {a.b: 1000000}                | --a.b=1000000
+            {a.b: -9007199254740991}      | --a.b=-9007199254740991
+            {a.b: "9223372036854775807"}  | --a.b=9223372036854775807
+            {a.b: 1234567.5, a.c: 0.25}   | --a.b=1234567.5 --a.c=0.25
+            {a.b: false, a.c: 0, a.d: ""} | --a.b=false --a.c=0 --a.d=
+            {a: {b: {c.d: 48h}}}          | --a.b.c.d=48h
+            {a.b: [x, 2000000], a.c: []}  | --a.b[0]=x --a.b[1]=2000000 --a.c=
+            {a.b: [{c: x, d: [z]}]}       | --a.b[0].c=x --a.b[0].d[0]=z
+            {a.b: {"[x/y]": z}}           | --a.b[x/y]=z
+            {a.b: null, a.c: {}, a.d: x}  | --a.d=x
+            {a.b: "pa$$word"}             | --a.b=pa$$word
+            {a.b: "$(ZONE)${ZONE}"}       | --a.b=$(ZONE)${ZONE}
+            {a.b: "logs-$(POD)"}          | --a.b=logs-tx-0
+            """)
+    void settingsReachTheProcessUnchanged(String settings, String arguments) {
+        RenderedChart chart = RenderedChart.withValuesFile(
+                SHARED_SECRET + "extraEnv: [{name: ZONE, value: z1}]\nsettings: " + settings);
+
+        assertThat(chart.arguments())
+                .filteredOn(argument -> argument.matches("--a[.=].*"))
+                .containsExactly(arguments.split(" "));
+    }
+
+    @Test
+    void settingsAcceptTheNestedKeysThatSetCreates() {
+        assertThat(RenderedChart.withValuesFile(SHARED_SECRET, "settings.assent.log.retention=48h")
+                        .arguments())
+                .contains("--assent.log.retention=48h");
+    }
+
+    @Test
+    void settingsOverrideTheChartsPropertiesAndExtendTheAllowedHosts() {
+        RenderedChart chart = RenderedChart.withValuesFile(SHARED_SECRET + """
+                nodes: 5
+                settings:
+                  assent: {cluster: {replicas: 3}}
+                  assent.delivery.allowed-hosts: [bank]
+                  spring.ssl.bundle.pem.nodes.reload-on-update: false
+                """);
+
+        assertThat(chart.arguments())
+                .contains(
+                        "--assent.cluster.replicas=3",
+                        "--assent.delivery.allowed-hosts=*.shop.svc,bank",
+                        "--spring.ssl.bundle.pem.nodes.reload-on-update=false")
+                .extracting(argument -> argument.replaceFirst("=.*", ""))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aNumericImageTagKeepsItsDigits() {
+        RenderedChart chart = RenderedChart.withValuesFile(
+                SHARED_SECRET.replace("registry/assent", "registry/assent, tag: 20260131"));
+
+        assertThat(chart.container().path("image").asString()).isEqualTo("registry/assent:20260131");
+    }
+
+    /** With {@code --reuse-values}, Helm does not apply the defaults of values that the installed chart lacked. */
+    @Test
+    void optionalValuesMayBeAbsent() {
+        RenderedChart chart = RenderedChart.withValuesFile(SHARED_SECRET + """
+                tls: null
+                clients: null
+                jwt: null
+                twoPerson: null
+                updateStrategy: null
+                extraEnv: null
+                extraVolumes: null
+                extraVolumeMounts: null
+                """);
+
+        assertThat(chart).isEqualTo(RenderedChart.withValuesFile(SHARED_SECRET));
+        assertThat(chart.arguments()).contains("--assent.security.secret-file=/secret/secret");
+    }
+
+    @Test
+    void rolesNeedNoSharedSecret() {
+        RenderedChart chart = RenderedChart.withValuesFile(ROLES_ONLY + """
+                twoPerson: true
+                jwt: {issuer-uri: "https://login.example", audience: assent, roles: {on-call: OPERATOR}}
+                """);
+
+        assertThat(chart.ofKind("Secret")).isEmpty();
+        assertThat(chart.pod().findValuesAsString("secretName")).containsExactly("nodes", "banks", "nodes-tls");
+        assertThat(chart.pod().findValues("subPath")).isEmpty();
+        assertThat(chart.arguments())
+                .contains(
+                        "--assent.security.clients[1].participants[0]=bank-a",
+                        "--assent.security.clients[1].secret-file=/clients/bank-a/secret",
+                        "--assent.security.two-person=true",
+                        "--assent.security.jwt.issuer-uri=https://login.example",
+                        "--assent.security.jwt.roles.on-call=OPERATOR")
+                .noneMatch(argument -> argument.startsWith("--assent.security.secret"));
+    }
+
+    @Test
+    void theSharedSecretMayHoldTwoValues() {
+        String secrets = "a".repeat(32) + " " + "b".repeat(32);
+
+        RenderedChart chart = RenderedChart.withValuesFile(REQUIRED + "secret: " + secrets);
+
+        assertThat(chart.ofKind("Secret").getFirst().at("/stringData/secret").asString())
+                .isEqualTo(secrets);
+    }
+
+    @Test
+    void tlsAppliesToNodeUrlsAndProbes() {
+        RenderedChart chart = RenderedChart.withValuesFile(SHARED_SECRET + "tls: {certificate: rest-tls}");
+
+        assertThat(chart.arguments())
+                .contains("--server.ssl.bundle=server")
+                .filteredOn(argument -> argument.contains("].url="))
+                .hasSize(3)
+                .allMatch(argument -> argument.contains("=https://"));
+        assertThat(chart.container().findValuesAsString("scheme")).containsExactly("HTTPS", "HTTPS", "HTTPS");
+    }
+
+    @Test
+    void everyPemBundleIsReloaded() {
+        assertThat(RenderedChart.withValuesFile(SHARED_SECRET + "tls: {certificate: rest-tls}")
+                        .arguments())
+                .contains(
+                        "--spring.ssl.bundle.pem.nodes.reload-on-update=true",
+                        "--spring.ssl.bundle.pem.server.reload-on-update=true");
+    }
+
+    @Test
+    void extraVolumesAndVariablesAreAppended() {
+        JsonNode pod = RenderedChart.withValuesFile(SHARED_SECRET + """
+                extraEnv: [{name: ZONE, value: z1}]
+                extraVolumes: [{name: trust, configMap: {name: partner-ca}}]
+                extraVolumeMounts: [{name: trust, mountPath: /trust}]
+                """).pod();
+
+        assertThat(pod.at("/containers/0/env").findValuesAsString("name")).containsExactly("POD", "ZONE");
+        assertThat(pod.path("volumes").findValuesAsString("name")).contains("secret", "trust", "partner-ca");
+        assertThat(pod.findValuesAsString("mountPath")).contains("/secret", "/trust");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            settings: {a.b: 9223372036854775807}                         | Put the number in quotes
+            settings: {a.b: 1, a: {b: 2}}                                | a.b is set twice
+            settings: {a.b=1: x}                                         | is not a valid property name
+            settings: {server.ssl.client-auth: need}                     | want instead of need
+            twoPerson: true                                              | cannot be combined with a shared secret
+            clients: [{roles: [NODE], existingSecret: s}]                | Set clients[0].name
+            clients: [{name: .., roles: [NODE], existingSecret: s}]      | Set clients[0].name
+            clients: [{name: c, existingSecret: s}]                      | Set clients[0].roles
+            clients: [{name: c, roles: [NODE]}]                          | Set clients[0].existingSecret
+            clients: [{name: c, roles: [NODE], secret: s}]               | clients[0].secret is not supported
+            clients: [{name: c, roles: [VIEWER], certificate: CN=c}]     | Set tls.certificate
+            """)
+    void reportsInvalidValuesWithARemedy(String values, String message) {
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(SHARED_SECRET + values))
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void reportsValuesWithWhichNoCoordinatorWouldStart() {
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(ROLES_ONLY.replace("NODE", "VIEWER")))
+                .hasMessageContaining("the role NODE");
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(
+                        ROLES_ONLY + "settings: {assent.security.clients: [{name: other}]}"))
+                .hasMessageContaining("both clients and settings");
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(SHARED_SECRET.replace("\"*.shop.svc\"", "")))
+                .hasMessageContaining("Set allowedHosts");
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(REQUIRED + "secret: short " + "a".repeat(32)))
+                .hasMessageContaining("at least 32 characters");
+    }
+}
