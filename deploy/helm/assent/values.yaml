@@ -60,6 +60,10 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
+# OnDelete: "helm upgrade" restarts no pod. Run deploy/helm/rollout afterwards, which never stops a pod while another is down.
+# RollingUpdate: Kubernetes restarts the pods, and may stop one while another is down. The cluster then loses its majority.
+updateStrategy: OnDelete
+
 storage:
   size: 10Gi
   className: ""      # the cluster's default when empty; fsync must mean what it says

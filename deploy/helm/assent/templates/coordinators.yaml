@@ -4,6 +4,10 @@
 {{- if not (has .Values.antiAffinity (list "required" "preferred")) }}
 {{- fail "antiAffinity must be required or preferred." }}
 {{- end }}
+{{- $strategy := .Values.updateStrategy | default "OnDelete" }}
+{{- if not (has $strategy (list "OnDelete" "RollingUpdate")) }}
+{{- fail "updateStrategy must be OnDelete or RollingUpdate." }}
+{{- end }}
 {{- $scheme := include "assent.scheme" . | upper }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -15,6 +19,15 @@ spec:
   replicas: {{ .Values.nodes }}
   # OrderedReady would not recreate a pod while one with a lower ordinal is down, which can keep a majority from returning.
   podManagementPolicy: Parallel
+  # A rolling update of parallel pods ignores the disruption budget and can stop a pod while another one is down.
+  # With OnDelete, deploy/helm/rollout replaces the pods through the Eviction API, which enforces the budget.
+  updateStrategy:
+    type: {{ $strategy }}
+    {{- if eq $strategy "OnDelete" }}
+    # Removes the default that Kubernetes has added to an existing StatefulSet. It is invalid with OnDelete.
+    # Server-side apply does not remove it, so Helm 4 needs --server-side=false for that one upgrade.
+    rollingUpdate: null
+    {{- end }}
   selector:
     matchLabels: {{- include "assent.labels" . | nindent 6 }}
   template:

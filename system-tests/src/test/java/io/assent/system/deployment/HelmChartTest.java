@@ -99,6 +99,26 @@ class HelmChartTest {
         assertThat(selectors).hasSizeGreaterThan(5).containsOnly(labels);
     }
 
+    /** Only an eviction respects the disruption budget, so the StatefulSet controller must not replace pods itself. */
+    @Test
+    void anUpgradeStopsNoPodByItself() {
+        RenderedChart chart = RenderedChart.withSet(REQUIRED_VALUES);
+        JsonNode spec = chart.statefulSet().path("spec");
+
+        assertThat(spec.at("/updateStrategy/type").asString("")).isEqualTo("OnDelete");
+        assertThat(spec.at("/updateStrategy/rollingUpdate").isNull())
+                .as("an explicit null removes the default from an existing release")
+                .isTrue();
+        assertThat(spec.path("podManagementPolicy").asString())
+                .as("immutable in an existing release")
+                .isEqualTo("Parallel");
+        assertThat(chart.ofKind("PodDisruptionBudget")
+                        .getFirst()
+                        .at("/spec/maxUnavailable")
+                        .asInt())
+                .isOne();
+    }
+
     @ParameterizedTest
     @CsvSource({"raft.certificate=nodes, 4", "raft.open=true, 3"})
     void everyMountHasItsVolume(String raft, int count) {
@@ -127,6 +147,7 @@ class HelmChartTest {
         "secret=short, at least 32 characters",
         "allowedHosts=null, Set allowedHosts",
         "raft.certificate=, Set raft.certificate",
+        "updateStrategy=Recreate, updateStrategy must be",
         "antiAffinity=never, antiAffinity must be"
     })
     void reportsMissingOrInvalidValues(String value, String message) {
