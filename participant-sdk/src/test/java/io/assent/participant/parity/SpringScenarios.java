@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -69,7 +70,13 @@ final class SpringScenarios {
                                 (shop, tx) -> tx.run(() -> steps(() -> shop.add(5), () ->
                                                 (Object) CompletableFuture.failedFuture(new IllegalStateException())))
                                         instanceof Future)
-                        .differs(BRANCH, Difference.LATE_RESULT, "whose value comes later", "a=10"));
+                        .differs(BRANCH, Difference.LATE_RESULT, "whose value comes later", "a=10"),
+                around(
+                                "an unfinished future",
+                                (shop, tx) -> tx.run(() -> steps(() -> shop.add(5), () -> new FutureTask<>(() -> 0)))
+                                        instanceof Future)
+                        .differs(BRANCH, Difference.LATE_RESULT, "whose value comes later", "a=10")
+                        .differs(INITIATOR, Difference.LATE_RESULT, "before its work was done", "a=10"));
     }
 
     private static List<Scenario> propagation() {

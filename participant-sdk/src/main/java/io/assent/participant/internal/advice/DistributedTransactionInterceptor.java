@@ -1,15 +1,18 @@
 package io.assent.participant.internal.advice;
 
+import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.initiator.IdempotencyKey;
 import io.assent.participant.initiator.TransactionSettings;
+import io.assent.protocol.AbortReason;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -20,7 +23,9 @@ import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -55,7 +60,8 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         AnnotatedMethod method = methodOf(invocation);
         IdempotencyKey key = method.key() == null ? null : method.key().evaluate(invocation);
         DistributedTransactions.Work<@Nullable Object> work =
-                context -> method.invoker().invoke(invocation, invocation::proceed);
+                context -> method.invoker()
+                .invoke(invocation, () -> requireFinished(invocation.proceed(), method.settings(), context));
         if (invocation.getMethod().getReturnType() == void.class) {
             transactions.get().runWithoutResult(method.settings(), key, work);
             return null;
@@ -104,6 +110,20 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                         ? null
                         : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific),
                 spring.invoker(new RollbackOnlyBridge(name), TransactionDefinition.withDefaults(), rollbackOn));
+    }
+
+    /** Aborts the transaction, whatever the rollback rules say, if the result stands for work that is still to come. */
+    private static @Nullable Object requireFinished(
+            @Nullable Object result, TransactionSettings settings, TransactionContext context) {
+        if (result == null
+                || (result instanceof Future<?> future ? future.isDone() : !returnsBeforeItIsDone(result.getClass()))) {
+            return result;
+        }
+        String problem = "The @DistributedTransactional method " + settings.name() + " returned a "
+                + ClassUtils.getShortName(result.getClass()) + " before its work was done, so the transaction would"
+                + " commit without that work. Wait for the result in the method, and return the value.";
+        context.setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, problem));
+        throw new IllegalTransactionStateException(problem);
     }
 
     private static boolean returnsBeforeItIsDone(Class<?> type) {
