@@ -3,6 +3,7 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -13,13 +14,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
+import javax.sql.XADataSource;
 import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.h2.jdbcx.JdbcDataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.target.SingletonTargetSource;
+import org.springframework.beans.factory.config.BeanDefinitionHolder;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.support.BeanDefinitionReaderUtils;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
@@ -145,6 +156,57 @@ class DataSourceArrangementsTest {
                             .rootCause()
                             .hasMessageContaining("A branch would bypass"));
         }
+    }
+
+    /** Returns a tenant wrapper that is a JDK proxy and does not reveal its pool. */
+    private DataSource jdkProxy() {
+        DataSource target = new Opaque(configured(new HikariDataSource()));
+        return (DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {DataSource.class},
+                (proxy, method, arguments) -> method.invoke(target, arguments));
+    }
+
+    /** Returns a tenant wrapper that is an advice on the pool. */
+    private DataSource advisedPool() {
+        ProxyFactory proxy = new ProxyFactory(configured(new HikariDataSource()));
+        proxy.addAdvice((MethodInterceptor) call -> {
+            Object result = call.proceed();
+            if (result instanceof Connection connection) {
+                connection.setSchema(Objects.requireNonNullElse(TENANT.get(), "PUBLIC"));
+            }
+            return result;
+        });
+        return (DataSource) proxy.getProxy();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aProxyThatBranchesWouldBypassIsRejected(boolean springAop) {
+        JdbcService.runner()
+                .withBean(DataSource.class, () -> springAop ? advisedPool() : jdkProxy())
+                .withBean(XADataSource.class, () -> {
+                    JdbcDataSource database = new JdbcDataSource();
+                    database.setURL(url);
+                    ProxyFactory onlyXa = new ProxyFactory(XADataSource.class, new SingletonTargetSource(database));
+                    return (XADataSource) onlyXa.getProxy();
+                })
+                .run(application ->
+                        assertThat(application).getFailure().rootCause().hasMessageContaining("A branch would bypass"));
+    }
+
+    @Test
+    void theProxyOfAScopedPoolIsAccepted() {
+        JdbcService.runner()
+                .withInitializer(context -> {
+                    GenericApplicationContext beans = (GenericApplicationContext) context;
+                    BeanDefinitionHolder pool = new BeanDefinitionHolder(
+                            new RootBeanDefinition(HikariDataSource.class, () -> configured(new HikariDataSource())),
+                            "dataSource");
+                    BeanDefinitionReaderUtils.registerBeanDefinition(
+                            ScopedProxyUtils.createScopedProxy(pool, beans, true), beans);
+                })
+                .run(application -> JdbcService.assertCommitsAndRollsBack(JdbcService.of(application)));
     }
 
     @Test

@@ -2,11 +2,18 @@ package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.StartupRefusedException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import javax.sql.DataSource;
-import org.springframework.aop.framework.AopProxyUtils;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.IntroductionAdvisor;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
 
@@ -44,8 +51,8 @@ final class PoolLocator {
             }
             found = connection.unwrap(WatchedDataSource.class);
         }
-        Class<?> type = ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(found.target()));
-        if (!bypassWrappers && addsBehavior(found.target(), type)) {
+        Class<?> type = bypassWrappers ? null : bypassedClass(found.target());
+        if (type != null) {
             throw new StartupRefusedException(
                     "A branch would bypass the getConnection method of " + type.getName() + " (data source \"" + name
                             + "\"), and with it any tenant, role or logging that the method sets up.",
@@ -56,12 +63,42 @@ final class PoolLocator {
         return found;
     }
 
-    private static boolean addsBehavior(DataSource dataSource, Class<?> type) {
-        Method getConnection = ClassUtils.getMethodIfAvailable(type, "getConnection");
-        if (getConnection == null || type.isInterface()) {
-            return false;
+    /** Returns the class whose {@code getConnection} a branch would skip, or null if the data source is a plain pool. */
+    private static @Nullable Class<?> bypassedClass(DataSource dataSource) throws SQLException {
+        if (dataSource instanceof Advised proxy) {
+            // The advice of a scoped proxy only manages the life cycle of its target.
+            return !(proxy instanceof ScopedObject) && advisesGetConnection(proxy)
+                    ? dataSource.getClass()
+                    : bypassedClassBehind(proxy);
         }
-        String owner = getConnection.getDeclaringClass().getName();
+        Class<?> type = ClassUtils.getUserClass(dataSource);
+        return Proxy.isProxyClass(type) || AopUtils.isAopProxy(dataSource) || addsBehavior(dataSource, type)
+                ? type
+                : null;
+    }
+
+    private static boolean advisesGetConnection(Advised proxy) {
+        Method getConnection = ClassUtils.getMethod(DataSource.class, "getConnection");
+        Class<?> target = Objects.requireNonNullElse(proxy.getTargetClass(), DataSource.class);
+        return Arrays.stream(proxy.getAdvisors())
+                .anyMatch(advisor -> advisor instanceof PointcutAdvisor selective
+                        ? selective.getPointcut().getMethodMatcher().matches(getConnection, target)
+                        : !(advisor instanceof IntroductionAdvisor));
+    }
+
+    private static @Nullable Class<?> bypassedClassBehind(Advised proxy) throws SQLException {
+        Object target;
+        try {
+            target = proxy.getTargetSource().getTarget();
+        } catch (Exception e) {
+            throw new SQLException("Failed to obtain the target of a DataSource proxy", e);
+        }
+        return target instanceof DataSource dataSource ? bypassedClass(dataSource) : proxy.getClass();
+    }
+
+    private static boolean addsBehavior(DataSource dataSource, Class<?> type) {
+        String owner =
+                ClassUtils.getMethod(type, "getConnection").getDeclaringClass().getName();
         if (POOLS.stream().anyMatch(owner::startsWith)
                 || owner.startsWith("org.springframework.jdbc.datasource.Abstract")) {
             return false;
