@@ -41,6 +41,7 @@ final class TransactionCompletion {
     private final ObservationRegistry observations;
     private final TransactionContext context;
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
+    private boolean completing;
 
     TransactionCompletion(
             CoordinatorClient coordinators,
@@ -70,6 +71,7 @@ final class TransactionCompletion {
     /** Ends a transaction whose work did not fail. */
     void complete() {
         beforeCommit();
+        beforeCompletion();
         context.rejectCallsInFlight();
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
             prepareLocally();
@@ -108,6 +110,27 @@ final class TransactionCompletion {
         } catch (RuntimeException | Error e) {
             abort(e.toString());
             throw e;
+        }
+    }
+
+    /** Runs the callbacks that precede a commit and an abort alike, once. As in Spring, a failure is only logged. */
+    private void beforeCompletion() {
+        boolean first = !completing;
+        completing = true;
+        if (!first || context.synchronizations().isEmpty()) {
+            return;
+        }
+        TransactionContext.Scope entered = local.enter(context);
+        try {
+            for (TransactionSynchronization callback : sorted(context.synchronizations())) {
+                try {
+                    callback.beforeCompletion();
+                } catch (RuntimeException | Error e) {
+                    LOG.error("A beforeCompletion callback failed: transaction={}", context.idIfBegun(), e);
+                }
+            }
+        } finally {
+            entered.close();
         }
     }
 
@@ -214,6 +237,7 @@ final class TransactionCompletion {
 
     /** Aborts as well as it can: what is not reached ends by the transaction's own deadline. */
     private void abort(@Nullable String message) {
+        beforeCompletion();
         try {
             local.rollBack(context);
         } catch (RuntimeException e) {

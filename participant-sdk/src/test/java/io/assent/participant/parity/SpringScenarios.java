@@ -8,11 +8,13 @@ import static io.assent.participant.parity.Scenario.fail;
 import static io.assent.participant.parity.Scenario.inside;
 import static io.assent.participant.parity.Scenario.steps;
 
+import io.assent.participant.TransactionContext;
 import io.vavr.control.Try;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -194,7 +196,33 @@ final class SpringScenarios {
                                 }
                             });
                             return shop.add(1);
-                        })));
+                        })),
+                inside("every phase of a synchronization", shop -> steps(() -> recordPhases(shop), () -> shop.add(1))),
+                inside(
+                        "every phase of a synchronization after a failure",
+                        shop -> steps(() -> recordPhases(shop), () -> fail(new IllegalStateException()))));
+    }
+
+    /** An initiator has no local transaction, and registers with its context. */
+    private static Object recordPhases(Shop shop) {
+        TransactionSynchronization recorder = new TransactionSynchronization() {
+            @Override
+            public void beforeCompletion() {
+                shop.log().add("before completion");
+                shop.insert("last");
+            }
+
+            @Override
+            public void afterCompletion(int status) {
+                shop.log().add("status " + status);
+            }
+        };
+        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+            TransactionSynchronizationManager.registerSynchronization(recorder);
+        } else {
+            Objects.requireNonNull(TransactionContext.current()).registerSynchronization(recorder);
+        }
+        return "registered";
     }
 
     private static List<Scenario> retries() {
