@@ -57,6 +57,7 @@ public final class TransactionContext {
     private final Queue<Runnable> beforeAnswer = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
     private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
+    private final Queue<Thread> joined = new ConcurrentLinkedQueue<>();
     private final Thread creator = Thread.currentThread();
     private int callsInFlight;
     private volatile boolean deliberate;
@@ -228,11 +229,19 @@ public final class TransactionContext {
     /** Marks work that joins the transaction: if it makes it rollback-only, whoever began it must be told. */
     public Scope join() {
         boolean before = isRollbackOnly();
+        Thread thread = Thread.currentThread();
+        joined.add(thread);
         return () -> {
+            joined.remove(thread);
             if (!before) {
                 deliberate = false;
             }
         };
+    }
+
+    /** Returns whether this thread is running work that has {@linkplain #join joined} the transaction. */
+    public boolean isJoinedOnThisThread() {
+        return joined.contains(Thread.currentThread());
     }
 
     /** Notes that a local transaction has begun in the branch of this participant: it waits for calls made from now on. */

@@ -47,13 +47,24 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
                 super.onApplicationEvent(event);
             } else if (context.isInitiated() && context.isActiveOnThisThread()) {
                 synchronizationsFor(event).forEach(context::registerSynchronization);
-            } else if (units.isBetweenUnits() && !isDefaultExecution()) {
-                throw new IllegalTransactionStateException("The event for " + getListenerId() + " would be dropped,"
-                        + " because another service decides this transaction and no local transaction is active."
-                        + " Publish it in a method with @Transactional or @Branch.");
+            } else if ((units.isBetweenUnits() || context.isJoinedOnThisThread()) && !isDefaultExecution()) {
+                throw new IllegalTransactionStateException(
+                        "The event for " + getListenerId() + " would be dropped, because " + explainDrop(context));
             } else {
                 super.onApplicationEvent(event);
             }
+        }
+
+        private String explainDrop(TransactionContext context) {
+            if (context.isInitiated()) {
+                return "this thread does not complete the transaction. Publish it on the thread that began the"
+                        + " transaction, before the initiating method returns.";
+            }
+            return "another service decides this transaction and no local transaction is active. "
+                    + (units.branchWork().isPresent()
+                            ? "Publish it in a method with @Transactional or @Branch."
+                            : "A service without assent.participant.id never learns the outcome. Publish the event in"
+                                    + " the initiating service, or set the ID and publish it in a method with @Branch.");
         }
 
         /** Returns what Spring would register for the event in a local transaction. */
