@@ -8,6 +8,7 @@ enum Difference {
     NO_LOCAL_TRANSACTION("Code requires an active local transaction"),
     TEMPLATE_REQUIRES_NEW("A `TransactionTemplate` uses `REQUIRES_NEW`"),
     OWN_CONNECTION("Code takes its own connection from the `DataSource`"),
+    CONNECTION_COMMIT("Code changes data and calls `commit()` on a connection"),
     CONNECTION_ROLLBACK("Code calls `rollback()` on the connection"),
     COMMIT_STATEMENT("A statement would commit"),
     SWALLOWED_ERROR("PostgreSQL reports an error, and the application catches it"),

@@ -26,7 +26,7 @@ final class JdbcScenarios {
     private JdbcScenarios() {}
 
     static List<Scenario> all() {
-        return Stream.of(templates(), connections(), engines())
+        return Stream.of(templates(), connections(), commits(), engines())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -78,6 +78,49 @@ final class JdbcScenarios {
                         .differs(INITIATOR, Difference.READ_ONLY_WRITE, "declared read-only", "a=10"));
     }
 
+    private static List<Scenario> commits() {
+        return List.of(
+                inside(
+                                "a second connection that commits",
+                                shop -> shop.required(() -> steps(
+                                        () -> ownConnection(shop, true), () -> fail(new IllegalStateException()))))
+                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                inside(
+                                "a second connection whose failed commit is ignored",
+                                shop -> shop.required(() -> catching(() -> ownConnection(shop, true))))
+                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                inside(
+                                "commit on the transaction's connection",
+                                shop -> onConnection(shop, connection -> {
+                                    shop.add(1);
+                                    connection.commit();
+                                    throw new IllegalStateException();
+                                }))
+                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                inside(
+                        "a second connection that commits after a query",
+                        shop -> shop.required(() -> {
+                            shop.add(1);
+                            try (Connection connection = shop.bean(DataSource.class).getConnection();
+                                    Statement statement = connection.createStatement()) {
+                                connection.setAutoCommit(false);
+                                statement.execute("SELECT 1");
+                                connection.commit();
+                                return "done";
+                            }
+                        })),
+                inside(
+                                "a second connection in auto-commit mode",
+                                shop -> shop.required(() -> {
+                                    try (Connection connection = shop.bean(DataSource.class).getConnection();
+                                            Statement statement = connection.createStatement()) {
+                                        statement.executeUpdate("UPDATE item SET quantity = 1");
+                                    }
+                                    return fail(new IllegalStateException());
+                                }))
+                        .differsInBoth(Difference.OWN_CONNECTION, "IllegalStateException", "a=10"));
+    }
+
     private static List<Scenario> connections() {
         return List.of(
                 inside(
@@ -97,11 +140,6 @@ final class JdbcScenarios {
                                     return shop.add(2);
                                 }))
                         .differsInBoth(Difference.CONNECTION_ROLLBACK, "called rollback()", "a=10"),
-                inside(
-                                "a second connection that commits",
-                                shop -> shop.required(() -> steps(
-                                        () -> ownConnection(shop, true), () -> fail(new IllegalStateException()))))
-                        .differsInBoth(Difference.OWN_CONNECTION, "IllegalStateException", "a=10"),
                 inside("a second connection that rolls back", shop -> shop.required(() -> ownConnection(shop, false)))
                         .differsInBoth(Difference.CONNECTION_ROLLBACK, "called rollback()", "a=10"),
                 inside(

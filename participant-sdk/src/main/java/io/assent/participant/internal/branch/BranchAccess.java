@@ -23,6 +23,9 @@ public interface BranchAccess {
      */
     void requireIsolation(int level);
 
+    /** Announces that the transaction manager is about to commit. Any earlier commit is the application's. */
+    void expectCommit();
+
     /** Runs the action once the transaction manager has released its connection. */
     void whenReleased(Runnable action);
 

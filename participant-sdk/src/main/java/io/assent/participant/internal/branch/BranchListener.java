@@ -116,6 +116,7 @@ public final class BranchListener implements TransactionExecutionListener {
             return;
         }
         keepCallbacks(unit);
+        unit.access().expectCommit();
     }
 
     /** Takes the application's callbacks away from Spring. They run once the outcome of the unit's work is known. */

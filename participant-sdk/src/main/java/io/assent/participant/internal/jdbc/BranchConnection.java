@@ -1,5 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.WorkOutsideBranchException;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -8,12 +9,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A handle on the connection of a branch, as the application sees it. Only the coordinator's decision ends a branch,
- * so {@code commit} and {@code close} do not reach the database. Savepoints work as usual.
+ * so {@code commit} and {@code close} do not reach the database. Only the transaction manager may call {@code commit}
+ * after a change. Savepoints work as usual.
  */
 final class BranchConnection {
 
     private final BranchSession session;
     private final Connection proxy;
+
+    /** Whether the handle was opened during the manager's commit, for example by an entity listener. */
+    private final boolean late;
+
     private boolean closed;
 
     /** Whether this handle has changed data since its last {@code commit}. */
@@ -21,6 +27,7 @@ final class BranchConnection {
 
     BranchConnection(BranchSession session) {
         this.session = session;
+        this.late = session.isCommitting();
         this.proxy = JdbcProxies.of(Connection.class, "connection of a branch", this::onConnection);
     }
 
@@ -64,14 +71,22 @@ final class BranchConnection {
     }
 
     private void commit() throws Throwable {
-        if (changed) {
-            session.beforeCommit();
-            changed = false;
+        if (!changed) {
+            return;
         }
+        if (late || !session.isCommitting()) {
+            String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
+                    + " before the distributed transaction does. Remove the call, or use"
+                    + " @Transactional(propagation = NOT_SUPPORTED) for independent work";
+            session.violate(problem);
+            throw new WorkOutsideBranchException("The transaction aborts, because " + problem + ".");
+        }
+        session.beforeCommit();
+        changed = false;
     }
 
     private void rollBack() {
-        if (changed) {
+        if (changed && session.violation() == null) {
             session.violate("the application called rollback() on the branch's connection. Use a savepoint to undo"
                     + " part of the work, or @Transactional(propagation = REQUIRES_NEW) for independent work");
         }

@@ -43,6 +43,7 @@ final class BranchSession implements BranchAccess {
     private volatile @Nullable SQLException lost;
     private volatile boolean cancelled;
     private volatile boolean over;
+    private boolean committing;
     private @Nullable BranchConnection first;
     private @Nullable Runnable onRelease;
     private @Nullable Savepoint attempt;
@@ -89,6 +90,10 @@ final class BranchSession implements BranchAccess {
 
     boolean isReading() {
         return reading != null;
+    }
+
+    boolean isCommitting() {
+        return committing;
     }
 
     boolean isOver() {
@@ -240,6 +245,11 @@ final class BranchSession implements BranchAccess {
                     + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
                     + " the first method that works in the branch.");
         }
+    }
+
+    @Override
+    public void expectCommit() {
+        committing = true;
     }
 
     @Override
