@@ -105,25 +105,26 @@ final class BranchConnection {
         if (!(result instanceof Statement statement)) {
             return result;
         }
-        String prepared = args != null && args[0] instanceof String sql ? sql : "";
+        SqlText prepared = SqlText.of(args != null && args[0] instanceof String sql ? sql : "");
         return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
                 (self, called, with) -> onStatement(statement, prepared, called, with));
     }
 
-    private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
+    private @Nullable Object onStatement(Statement statement, SqlText prepared, Method method, Object @Nullable [] args)
             throws Throwable {
         String name = method.getName();
         boolean executes = name.startsWith("execute");
         if (!executes && !"addBatch".equals(name)) {
             return "getConnection".equals(name) ? proxy : JdbcProxies.pass(statement, method, args);
         }
-        String sql = args != null && args[0] instanceof String given ? given : prepared;
+        SqlText sql = args != null && args[0] instanceof String given ? SqlText.of(given) : prepared;
         session.check(statement, sql);
-        Object result =
-                executes ? session.execute(statement, sql, method, args) : JdbcProxies.pass(statement, method, args);
-        changed = changed || SqlEffect.of(sql) == SqlEffect.CHANGES;
+        Object result = executes
+                ? session.execute(statement, sql.text(), method, args)
+                : JdbcProxies.pass(statement, method, args);
+        changed = changed || sql.effect() == SqlEffect.CHANGES;
         return result;
     }
 }

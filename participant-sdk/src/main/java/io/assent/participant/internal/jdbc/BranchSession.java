@@ -141,13 +141,13 @@ final class BranchSession implements BranchAccess {
     }
 
     /** Checks SQL before it is executed or added to a batch. */
-    void check(Statement statement, String sql) throws SQLException {
-        if (reading != null && (SqlEffect.of(sql) == SqlEffect.CHANGES || OutsideConnection.isUpdatable(statement))) {
-            throw reading.dataSource().changeOutsideUnit(sql);
+    void check(Statement statement, SqlText sql) throws SQLException {
+        if (reading != null && (sql.effect() == SqlEffect.CHANGES || OutsideConnection.isUpdatable(statement))) {
+            throw reading.dataSource().changeOutsideUnit(sql.text());
         }
         if (traits.commits(sql)) {
             throw new WorkOutsideBranchException(
-                    "\"" + OutsideWork.abbreviate(sql) + "\" would commit the branch before"
+                    "\"" + OutsideWork.abbreviate(sql.text()) + "\" would commit the branch before"
                             + " the outcome of the distributed transaction is known. Remove the statement, or run it in a"
                             + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }

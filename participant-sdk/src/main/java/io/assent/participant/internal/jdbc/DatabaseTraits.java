@@ -76,12 +76,12 @@ record DatabaseTraits(
     }
 
     /** Returns whether the database would commit a branch if it executed this text. */
-    boolean commits(String sql) {
-        List<String> keywords = SqlEffect.keywords(sql);
+    boolean commits(SqlText sql) {
+        List<String> keywords = sql.statements().stream().map(List::getFirst).toList();
         return keywords.contains("COMMIT")
                 || !keywords.isEmpty() && keywords.getFirst().equals("END")
                 || commitsDdl
                         && keywords.stream().anyMatch(DDL::contains)
-                        && !TRANSACTIONAL.matcher(sql).find();
+                        && !TRANSACTIONAL.matcher(sql.text()).find();
     }
 }

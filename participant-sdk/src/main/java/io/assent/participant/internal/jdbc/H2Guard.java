@@ -79,7 +79,7 @@ final class H2Guard implements DatabaseGuard {
                     case "getConnection" -> proxy;
                     case "execute", "executeUpdate", "executeLargeUpdate", "executeQuery" -> {
                         String sql = with != null && with[0] instanceof String named ? named : prepared;
-                        yield isRead(sql)
+                        yield !target.getAutoCommit() || isRead(sql)
                                 ? JdbcProxies.pass(statement, called, with)
                                 : change(target, statement, called, with);
                     }

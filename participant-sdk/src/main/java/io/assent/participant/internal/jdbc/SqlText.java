@@ -1,0 +1,125 @@
+package io.assent.participant.internal.jdbc;
+
+import static io.assent.participant.internal.jdbc.SqlEffect.CHANGES;
+import static io.assent.participant.internal.jdbc.SqlEffect.READS;
+import static io.assent.participant.internal.jdbc.SqlEffect.TOUCHES_NO_ROW;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * SQL that has been tokenized once for all checks.
+ *
+ * @param text the SQL, which may consist of several statements
+ * @param effect the effect of all statements
+ * @param statements the first word of each statement in upper case. For {@code SET} and {@code CREATE}, whose options
+ *     decide whether they commit, the remaining tokens follow
+ */
+record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
+
+    private static final Set<String> QUERIES =
+            Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC");
+    private static final Set<String> OF_SESSION =
+            Set.of("SET", "RESET", "USE", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE");
+    private static final Set<String> CHANGING = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
+    private static final Set<String> LOCKING = Set.of("UPDATE", "SHARE", "NO", "KEY");
+
+    private static final String REST = "|--[^\\n]*+|/\\*(?!M?!).*?\\*/|\"[^\"]*+\"|`[^`]*+`"
+            + "|\\$(?<tag>(?:[A-Za-z_]\\w*+)?)\\$.*?\\$\\k<tag>\\$|(?<word>[\\p{L}_][\\p{L}\\p{N}_$]*+)|\\S";
+    private static final Pattern STANDARD = Pattern.compile("'[^']*+'" + REST, Pattern.DOTALL);
+
+    /** Strings in which a backslash takes a quotation mark its meaning, as in MariaDB. */
+    private static final Pattern WITH_ESCAPES =
+            Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + REST, Pattern.DOTALL);
+
+    private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
+
+    /** Tokenizes the SQL. */
+    static SqlText of(String sql) {
+        Reader reader = new Reader(STANDARD, sql);
+        SqlEffect effect = reader.read();
+        if (effect != CHANGES && sql.contains("\\'")) {
+            effect = effect.max(new Reader(WITH_ESCAPES, sql).read());
+        }
+        return new SqlText(sql, effect, reader.statements);
+    }
+
+    /** Goes through the text, token by token, and keeps the last two. */
+    private static final class Reader {
+        private static final String START = "";
+
+        private final Matcher tokens;
+        private final boolean several;
+        private final List<List<String>> statements = new ArrayList<>();
+        private List<String> statement = List.of();
+        private String beforeLast = START;
+        private String last = START;
+        private boolean explained;
+
+        Reader(Pattern syntax, String sql) {
+            this.tokens = syntax.matcher(sql);
+            this.several = sql.indexOf(';') >= 0;
+        }
+
+        SqlEffect read() {
+            SqlEffect effect = READS;
+            while ((effect != CHANGES || several || statement.isEmpty() || keepsOptions()) && tokens.find()) {
+                String text = tokens.group();
+                if (text.startsWith("--") || text.startsWith("/*") && text.length() > 1) {
+                    continue;
+                }
+                String word = tokens.group("word");
+                String token = word != null ? word.toUpperCase(Locale.ROOT) : text.length() > 1 ? "'" : text;
+                effect = effect.max(last.equals(START) ? first(token) : further(token));
+                collect(token, word != null);
+                if (";".equals(token)) {
+                    beforeLast = START;
+                    last = START;
+                    explained = false;
+                } else if (!last.equals(START) || !"(".equals(token)) {
+                    beforeLast = last;
+                    last = token;
+                }
+            }
+            return effect;
+        }
+
+        private boolean keepsOptions() {
+            return !statement.isEmpty() && WITH_OPTIONS.contains(statement.getFirst());
+        }
+
+        private void collect(String token, boolean word) {
+            if (";".equals(token)) {
+                statement = List.of();
+            } else if (keepsOptions()) {
+                statement.add(token);
+            } else if (statement.isEmpty() && word) {
+                statement = new ArrayList<>(List.of(token));
+                statements.add(statement);
+            }
+        }
+
+        private SqlEffect first(String token) {
+            explained = "EXPLAIN".equals(token);
+            boolean harmless = QUERIES.contains(token) || "(".equals(token) || ";".equals(token);
+            return harmless ? READS : OF_SESSION.contains(token) ? TOUCHES_NO_ROW : CHANGES;
+        }
+
+        private SqlEffect further(String token) {
+            boolean named = Character.isLetter(token.charAt(0)) || "'".equals(token) || "_".equals(token);
+            boolean begins = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
+            boolean changes = CHANGING.contains(last) && begins && named;
+            boolean locks = "FOR".equals(last) && !"VALUE".equals(beforeLast) && LOCKING.contains(token)
+                    || "LOCK".equals(last) && "IN".equals(token);
+            if (changes || locks || "INTO".equals(token)) {
+                return CHANGES;
+            }
+            boolean numbers = "NEXTVAL".equals(token) || "NEXT".equals(last) && "VALUE".equals(token);
+            return numbers ? TOUCHES_NO_ROW : READS;
+        }
+    }
+}
