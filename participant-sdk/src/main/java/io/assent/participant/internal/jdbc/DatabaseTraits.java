@@ -4,9 +4,8 @@ import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
@@ -17,51 +16,27 @@ import org.springframework.util.StringUtils;
  *     so they are not affected by a schema that the application selects
  * @param intactCondition an SQL condition that replaces {@link Dialect#hasUncommittedChanges}, or null
  * @param sessionSettings creates the object that restores the settings of a connection
- * @param commitsDdl whether the database commits the current transaction before DDL, even in a branch
+ * @param commitsImplicitly tests whether one of the {@link SqlText#statements} may commit a branch although it is not
+ *     {@code COMMIT}
  */
 record DatabaseTraits(
         String tablePrefix,
         @Nullable String intactCondition,
         Function<Connection, SessionSettings> sessionSettings,
-        boolean commitsDdl) {
+        Predicate<List<String>> commitsImplicitly) {
 
-    /** Traits that assume nothing about the database. */
-    static final DatabaseTraits GENERIC = new DatabaseTraits("", null, JdbcSessionSettings::new, false);
-
-    private static final Set<String> DDL = Set.of("CREATE", "ALTER", "DROP", "TRUNCATE", "COMMENT", "GRANT", "REVOKE");
-
-    /** H2 does not commit before it creates a table with this option. */
-    private static final Pattern TRANSACTIONAL = Pattern.compile("\\bTRANSACTIONAL\\b", Pattern.CASE_INSENSITIVE);
+    /** Returns the traits of a database that needs nothing beyond JDBC. */
+    static DatabaseTraits standard(String tablePrefix) {
+        return new DatabaseTraits(tablePrefix, null, JdbcSessionSettings::new, statement -> false);
+    }
 
     /** Inspects a new connection of the SDK's pool, after the tables have been created. */
     static DatabaseTraits of(Dialect dialect, Connection connection) throws SQLException {
-        if (dialect instanceof PostgresDialect) {
-            return ofPostgres(connection);
-        }
-        String schema = dialect instanceof MySqlFamily
-                ? Sql.text(connection, "SELECT COALESCE(DATABASE(), '')").orElse("")
-                : connection.getSchema();
-        return new DatabaseTraits(
-                prefix(connection, schema), null, JdbcSessionSettings::new, dialect instanceof H2Dialect);
+        return BuiltInDialect.of(dialect).inspect(connection);
     }
 
-    /**
-     * The role that prepares a transaction owns it, and no other role can finish it. The condition therefore also
-     * restores the role, in case a function has changed it unnoticed.
-     */
-    private static DatabaseTraits ofPostgres(Connection connection) throws SQLException {
-        String prefix = Sql.text(
-                        connection,
-                        "SELECT relnamespace::regnamespace || '.' FROM pg_class WHERE oid = to_regclass('assent_branch')")
-                .orElse("");
-        String role = Sql.text(connection, "SELECT quote_literal(current_setting('role'))")
-                .orElseThrow();
-        String condition = "pg_current_xact_id_if_assigned() IS NOT NULL AND (current_setting('role') = " + role
-                + " OR set_config('role', " + role + ", false) IS NOT NULL)";
-        return new DatabaseTraits(prefix, condition, PostgresSessionSettings::new, false);
-    }
-
-    private static String prefix(Connection connection, @Nullable String schema) throws SQLException {
+    /** Returns the table prefix for this schema, or an empty one if the participant's tables are not in it. */
+    static String prefix(Connection connection, @Nullable String schema) throws SQLException {
         if (!StringUtils.hasLength(schema)) {
             return "";
         }
@@ -77,11 +52,10 @@ record DatabaseTraits(
 
     /** Returns whether the database would commit a branch if it executed this text. */
     boolean commits(SqlText sql) {
-        List<String> keywords = sql.statements().stream().map(List::getFirst).toList();
-        return keywords.contains("COMMIT")
-                || !keywords.isEmpty() && keywords.getFirst().equals("END")
-                || commitsDdl
-                        && keywords.stream().anyMatch(DDL::contains)
-                        && !TRANSACTIONAL.matcher(sql.text()).find();
+        List<List<String>> statements = sql.statements();
+        return !statements.isEmpty() && statements.getFirst().getFirst().equals("END")
+                || statements.stream()
+                        .anyMatch(statement ->
+                                statement.getFirst().equals("COMMIT") || commitsImplicitly.test(statement));
     }
 }

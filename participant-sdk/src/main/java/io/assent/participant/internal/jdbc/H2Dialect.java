@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import javax.transaction.xa.XAException;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** H2, embedded or in server mode, for one instance of the service. */
-final class H2Dialect implements Dialect {
+final class H2Dialect implements Dialect, BuiltInDialect {
 
     private static final Logger LOG = LoggerFactory.getLogger(H2Dialect.class);
 
@@ -30,6 +31,8 @@ final class H2Dialect implements Dialect {
     private static final int DUPLICATE_KEY = 23505;
     private static final int LOCK_TIMEOUT = 50200;
     private static final int CONCURRENT_UPDATE = 90131;
+
+    private static final Set<String> DDL = Set.of("CREATE", "ALTER", "DROP", "TRUNCATE", "COMMENT", "GRANT", "REVOKE");
 
     private final DatabaseGuard guard = new H2Guard();
 
@@ -177,5 +180,14 @@ final class H2Dialect implements Dialect {
                 .anyMatch(listed -> isSame(listed, branch))) {
             resource.rollback(branch);
         }
+    }
+
+    @Override
+    public DatabaseTraits inspect(Connection connection) throws SQLException {
+        return new DatabaseTraits(
+                DatabaseTraits.prefix(connection, connection.getSchema()),
+                null,
+                JdbcSessionSettings::new,
+                statement -> DDL.contains(statement.getFirst()) && !statement.contains("TRANSACTIONAL"));
     }
 }

@@ -1,10 +1,13 @@
 package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.StartupRefusedException;
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** MySQL. From 8.0.30 on what is prepared and the binary log agree after a crash. */
 final class MySqlDialect extends MySqlFamily {
@@ -68,5 +71,17 @@ final class MySqlDialect extends MySqlFamily {
             throw failure;
         }
         Sql.execute(connection, restore);
+    }
+
+    /**
+     * MySQL detaches a branch at prepare, but Connector/J rejects local transactions until the same connection has
+     * committed or rolled one back.
+     */
+    @Override
+    public void afterBranch(Connection connection) {
+        Method setter = ClassUtils.getMethodIfAvailable(connection.getClass(), "setInGlobalTx", boolean.class);
+        if (setter != null) {
+            ReflectionUtils.invokeMethod(setter, connection, false);
+        }
     }
 }

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What MariaDB and MySQL have in common: InnoDB, and XA as statements. */
-abstract class MySqlFamily implements Dialect {
+abstract class MySqlFamily implements Dialect, BuiltInDialect {
 
     private static final int DUPLICATE_KEY = 1062;
     private static final int LOCK_TIMEOUT = 1205;
@@ -88,5 +88,17 @@ abstract class MySqlFamily implements Dialect {
     @Override
     public final boolean seesLatest(int isolation) {
         return isolation <= Connection.TRANSACTION_REPEATABLE_READ;
+    }
+
+    @Override
+    public final DatabaseTraits inspect(Connection connection) throws SQLException {
+        String database =
+                Sql.text(connection, "SELECT COALESCE(DATABASE(), '')").orElse("");
+        return DatabaseTraits.standard(DatabaseTraits.prefix(connection, database));
+    }
+
+    @Override
+    public final boolean mayReconnect() {
+        return true;
     }
 }

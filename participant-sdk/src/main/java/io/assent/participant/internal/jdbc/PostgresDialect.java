@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Set;
 
 /** PostgreSQL. An error inside a branch ends it there, unless it is rolled back to a savepoint. */
-final class PostgresDialect implements Dialect {
+final class PostgresDialect implements Dialect, BuiltInDialect {
 
     private static final int FIRST_VERSION = 13;
 
@@ -94,5 +94,22 @@ final class PostgresDialect implements Dialect {
     @Override
     public boolean hasUncommittedChanges(Connection connection) throws SQLException {
         return Sql.number(connection, "SELECT (pg_current_xact_id_if_assigned() IS NOT NULL)::int") != 0;
+    }
+
+    /**
+     * The role that prepares a transaction owns it, and no other role can finish it. The condition therefore also
+     * restores the role, in case a function has changed it unnoticed.
+     */
+    @Override
+    public DatabaseTraits inspect(Connection connection) throws SQLException {
+        String prefix = Sql.text(
+                        connection,
+                        "SELECT relnamespace::regnamespace || '.' FROM pg_class WHERE oid = to_regclass('assent_branch')")
+                .orElse("");
+        String role = Sql.text(connection, "SELECT quote_literal(current_setting('role'))")
+                .orElseThrow();
+        String condition = "pg_current_xact_id_if_assigned() IS NOT NULL AND (current_setting('role') = " + role
+                + " OR set_config('role', " + role + ", false) IS NOT NULL)";
+        return new DatabaseTraits(prefix, condition, PostgresSessionSettings::new, statement -> false);
     }
 }

@@ -15,8 +15,6 @@ import javax.transaction.xa.Xid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * One XA connection of the pool. JDBC on it is guarded: while a branch is associated, nothing that is called on the
@@ -29,6 +27,7 @@ final class XaSession {
 
     private final XAConnection xaConnection;
     private final Dialect dialect;
+    private final BuiltInDialect engine;
     private final XAResource resource;
     private final Connection handle;
     private final Connection connection;
@@ -54,6 +53,7 @@ final class XaSession {
     XaSession(XAConnection xaConnection, Dialect dialect, Duration timeout) throws SQLException {
         this.xaConnection = xaConnection;
         this.dialect = dialect;
+        this.engine = BuiltInDialect.of(dialect);
         this.resource = xaConnection.getXAResource();
         this.handle = xaConnection.getConnection();
         this.connection = JdbcProxies.of(Connection.class, handle, this::invoke);
@@ -83,8 +83,7 @@ final class XaSession {
 
     /** Starts a branch: from now on nothing that is called on the {@link #connection} ends it. */
     void begin(Xid branch) throws XAException, SQLException {
-        // The drivers of MariaDB and MySQL can reconnect, and would then commit each further statement by itself.
-        if (!autoCommitOff && (dialect.needsAutoCommitOff() || dialect instanceof MySqlFamily)) {
+        if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             handle.setAutoCommit(false);
             autoCommitOff = true;
         }
@@ -100,7 +99,7 @@ final class XaSession {
     boolean leave() {
         inBranch = false;
         networkTimeout.limitOwnCalls();
-        clearGlobalTransaction();
+        engine.afterBranch(handle);
         try {
             // On MariaDB and MySQL this costs a round trip, and the next branch would need another one.
             if (dialect.needsAutoCommitOff()) {
@@ -110,19 +109,6 @@ final class XaSession {
         } catch (SQLException e) {
             LOG.debug("A connection is not used again", e);
             return false;
-        }
-    }
-
-    /**
-     * MySQL detaches a branch at prepare, but Connector/J rejects local transactions until the same connection has
-     * committed or rolled one back.
-     */
-    private void clearGlobalTransaction() {
-        Method setter = dialect instanceof MySqlDialect
-                ? ClassUtils.getMethodIfAvailable(handle.getClass(), "setInGlobalTx", boolean.class)
-                : null;
-        if (setter != null) {
-            ReflectionUtils.invokeMethod(setter, handle, false);
         }
     }
 

@@ -332,8 +332,8 @@ abstract class BranchContract {
     }
 
     private void forget(TransactionId transaction, long sequence) throws SQLException {
-        DatabaseLedger ledger =
-                new DatabaseLedger(Engine.PARTICIPANT, engine.dataSource(), engine.dialect(), DatabaseTraits.GENERIC);
+        DatabaseLedger ledger = new DatabaseLedger(
+                Engine.PARTICIPANT, engine.dataSource(), engine.dialect(), DatabaseTraits.standard(""));
         ledger.open();
         String horizon = TransactionId.upperBound(birth(sequence));
         assertThat(ledger.advance(horizon)).isTrue();

@@ -26,10 +26,11 @@ class TwoInstancesTest {
 
     private final JdbcDataSource database = new JdbcDataSource();
     private final H2Dialect dialect = new H2Dialect();
-    private final DatabaseLedger told = new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.GENERIC);
-    private final FactStore ofTold = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.GENERIC);
-    private final DatabaseLedger untold = new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.GENERIC);
-    private final FactStore ofUntold = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.GENERIC);
+    private final DatabaseLedger told = new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final FactStore ofTold = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final DatabaseLedger untold =
+            new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final FactStore ofUntold = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
 
     private Connection open;
 

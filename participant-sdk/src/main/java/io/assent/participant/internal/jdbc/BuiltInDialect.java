@@ -1,0 +1,27 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** The engine-specific behavior of the SDK's own dialects that is not part of the public {@link Dialect}. */
+interface BuiltInDialect {
+
+    /** Returns the behavior of the dialect. A third-party dialect gets the defaults. */
+    static BuiltInDialect of(Dialect dialect) {
+        return dialect instanceof BuiltInDialect own ? own : new BuiltInDialect() {};
+    }
+
+    /** Inspects a new connection of the SDK's pool, after the tables have been created. */
+    default DatabaseTraits inspect(Connection connection) throws SQLException {
+        return DatabaseTraits.standard(DatabaseTraits.prefix(connection, connection.getSchema()));
+    }
+
+    /** Returns whether the driver can reconnect by itself, after which it would commit each statement separately. */
+    default boolean mayReconnect() {
+        return false;
+    }
+
+    /** Resets the driver's state once no branch is associated with the connection. */
+    default void afterBranch(Connection connection) {}
+}
