@@ -81,6 +81,12 @@ final class JdbcScenarios {
     private static List<Scenario> commits() {
         return List.of(
                 inside(
+                                "a setting that commits implicitly",
+                                shop -> shop.required(() -> steps(
+                                        () -> shop.add(1), () -> execute(shop, "SET REFERENTIAL_INTEGRITY TRUE"))))
+                        .on("h2")
+                        .differsInBoth(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
+                inside(
                                 "a second connection that commits",
                                 shop -> shop.required(() -> steps(
                                         () -> ownConnection(shop, true), () -> fail(new IllegalStateException()))))
@@ -101,7 +107,8 @@ final class JdbcScenarios {
                         "a second connection that commits after a query",
                         shop -> shop.required(() -> {
                             shop.add(1);
-                            try (Connection connection = shop.bean(DataSource.class).getConnection();
+                            try (Connection connection =
+                                            shop.bean(DataSource.class).getConnection();
                                     Statement statement = connection.createStatement()) {
                                 connection.setAutoCommit(false);
                                 statement.execute("SELECT 1");
@@ -112,7 +119,8 @@ final class JdbcScenarios {
                 inside(
                                 "a second connection in auto-commit mode",
                                 shop -> shop.required(() -> {
-                                    try (Connection connection = shop.bean(DataSource.class).getConnection();
+                                    try (Connection connection =
+                                                    shop.bean(DataSource.class).getConnection();
                                             Statement statement = connection.createStatement()) {
                                         statement.executeUpdate("UPDATE item SET quantity = 1");
                                     }

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import javax.transaction.xa.XAException;
@@ -31,8 +30,6 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     private static final int DUPLICATE_KEY = 23505;
     private static final int LOCK_TIMEOUT = 50200;
     private static final int CONCURRENT_UPDATE = 90131;
-
-    private static final Set<String> DDL = Set.of("CREATE", "ALTER", "DROP", "TRUNCATE", "COMMENT", "GRANT", "REVOKE");
 
     private final DatabaseGuard guard = new H2Guard();
 
@@ -188,6 +185,6 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                 DatabaseTraits.prefix(connection, connection.getSchema()),
                 null,
                 JdbcSessionSettings::new,
-                statement -> DDL.contains(statement.getFirst()) && !statement.contains("TRANSACTIONAL"));
+                H2Statements::mayCommit);
     }
 }

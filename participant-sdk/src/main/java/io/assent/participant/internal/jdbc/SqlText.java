@@ -52,6 +52,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
     private static final class Reader {
         private static final String START = "";
 
+        private final String sql;
         private final Matcher tokens;
         private final boolean several;
         private final List<List<String>> statements = new ArrayList<>();
@@ -61,6 +62,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
         private boolean explained;
 
         Reader(Pattern syntax, String sql) {
+            this.sql = sql;
             this.tokens = syntax.matcher(sql);
             this.several = sql.indexOf(';') >= 0;
         }
@@ -70,6 +72,10 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
             while ((effect != CHANGES || several || statement.isEmpty() || keepsOptions()) && tokens.find()) {
                 String text = tokens.group();
                 if (text.startsWith("--") || text.startsWith("/*") && text.length() > 1) {
+                    continue;
+                }
+                if (last.equals(START) && sql.startsWith("//", tokens.start())) {
+                    skipLine(); // A comment in H2, and a syntax error at this position elsewhere.
                     continue;
                 }
                 String word = tokens.group("word");
@@ -86,6 +92,11 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
                 }
             }
             return effect;
+        }
+
+        private void skipLine() {
+            int end = sql.indexOf('\n', tokens.end());
+            tokens.region(end < 0 ? sql.length() : end, sql.length());
         }
 
         private boolean keepsOptions() {
