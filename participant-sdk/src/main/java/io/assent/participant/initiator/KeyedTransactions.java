@@ -1,7 +1,5 @@
 package io.assent.participant.initiator;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
@@ -10,14 +8,16 @@ import io.assent.participant.TransactionInProgressException;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.Sha256;
 import io.assent.protocol.api.TransactionView;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.util.backoff.BackOffExecution;
+import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
  * Begins the transaction for an idempotency key. A coordinator binds a key to one transaction, so each attempt uses the
@@ -78,8 +78,11 @@ final class KeyedTransactions {
 
     private TransactionView awaitOutcome(TransactionId id, TransactionView first, Deadline until) {
         TransactionView transaction = first;
-        for (Duration pause = FIRST_PAUSE; transaction.outcome() == null; ) {
-            LockSupport.parkNanos(pause.toNanos());
+        ExponentialBackOff backOff = new ExponentialBackOff(FIRST_PAUSE.toMillis(), 2);
+        backOff.setMaxInterval(LONGEST_PAUSE.toMillis());
+        BackOffExecution pauses = backOff.start();
+        while (transaction.outcome() == null) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauses.nextBackOff()));
             if (until.isOver() || Thread.currentThread().isInterrupted()) {
                 throw new TransactionInProgressException(id);
             }
@@ -91,16 +94,11 @@ final class KeyedTransactions {
                 undecided.addSuppressed(e);
                 throw undecided;
             }
-            pause = Duration.ofMillis(Math.min(pause.toMillis() * 2, LONGEST_PAUSE.toMillis()));
         }
         return transaction;
     }
 
     private static String hash(String text) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every JDK provides SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Sha256.of(text));
     }
 }
