@@ -1,6 +1,7 @@
 package io.assent.participant.initiator;
 
 import io.assent.participant.BranchMember;
+import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
@@ -26,7 +27,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.OrderComparator;
 import org.springframework.transaction.HeuristicCompletionException;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /** Commits or aborts one transaction that this service has initiated, and runs its callbacks. */
 final class TransactionCompletion {
@@ -136,19 +136,8 @@ final class TransactionCompletion {
 
     /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
     void afterCompletion() {
-        List<TransactionSynchronization> callbacks = sorted(context.synchronizations());
-        try {
-            if (status == TransactionSynchronization.STATUS_COMMITTED) {
-                TransactionSynchronizationUtils.invokeAfterCommit(callbacks);
-            }
-        } catch (RuntimeException e) {
-            LOG.error(
-                    "An afterCommit callback failed. The transaction has committed: transaction={}",
-                    context.idIfBegun(),
-                    e);
-        } finally {
-            TransactionSynchronizationUtils.invokeAfterCompletion(callbacks, status);
-        }
+        CompletionCallbacks.run(
+                sorted(context.synchronizations()), status, context.idIfBegun().orElse(null));
     }
 
     private static List<TransactionSynchronization> sorted(List<TransactionSynchronization> callbacks) {

@@ -1,22 +1,18 @@
 package io.assent.participant.internal.branch;
 
+import io.assent.participant.CompletionCallbacks;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.ParticipantBranch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * The callbacks after commit and after completion that the units of one branch registered: they run, in that order, when
  * the outcome of the branch is known, on a thread of their own. They are lost when the process dies first.
  */
 final class Callbacks {
-
-    private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
     private final Executor executor;
     private final List<TransactionSynchronization> kept = new ArrayList<>();
@@ -41,18 +37,6 @@ final class Callbacks {
                 : branch.condition() instanceof BranchCondition.Aborted
                         ? TransactionSynchronization.STATUS_ROLLED_BACK
                         : TransactionSynchronization.STATUS_UNKNOWN;
-        executor.execute(() -> run(callbacks, status));
-    }
-
-    private static void run(List<TransactionSynchronization> callbacks, int status) {
-        try {
-            if (status == TransactionSynchronization.STATUS_COMMITTED) {
-                TransactionSynchronizationUtils.invokeAfterCommit(callbacks);
-            }
-        } catch (RuntimeException e) {
-            LOG.error("A callback after commit failed; the transaction is committed all the same", e);
-        } finally {
-            TransactionSynchronizationUtils.invokeAfterCompletion(callbacks, status);
-        }
+        executor.execute(() -> CompletionCallbacks.run(callbacks, status, branch.transaction()));
     }
 }

@@ -1,0 +1,37 @@
+package io.assent.participant;
+
+import io.assent.protocol.TransactionId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/** Runs the callbacks of an initiator or a branch once the outcome is known. This class is for the SDK's own use. */
+public final class CompletionCallbacks {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CompletionCallbacks.class);
+
+    private CompletionCallbacks() {}
+
+    /**
+     * Calls {@code afterCommit} if the transaction has committed, and then {@code afterCompletion}. A failure is only
+     * logged, because it cannot change the outcome.
+     *
+     * @param status a status constant of {@link TransactionSynchronization}
+     * @param transaction the transaction for the log, or null if it was never begun
+     */
+    public static void run(
+            List<TransactionSynchronization> callbacks, int status, @Nullable TransactionId transaction) {
+        try {
+            if (status == TransactionSynchronization.STATUS_COMMITTED) {
+                TransactionSynchronizationUtils.invokeAfterCommit(callbacks);
+            }
+        } catch (RuntimeException e) {
+            LOG.error("An afterCommit callback failed. The transaction has committed: transaction={}", transaction, e);
+        } finally {
+            TransactionSynchronizationUtils.invokeAfterCompletion(callbacks, status);
+        }
+    }
+}
