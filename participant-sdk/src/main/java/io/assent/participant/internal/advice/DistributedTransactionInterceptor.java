@@ -8,9 +8,7 @@ import io.assent.participant.initiator.TransactionSettings;
 import io.assent.protocol.AbortReason;
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
@@ -20,7 +18,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.convert.DurationStyle;
-import org.springframework.core.MethodClassKey;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -35,7 +32,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
     private final Supplier<DistributedTransactions> transactions;
     private final StringValueResolver placeholders;
     private final SpringTransactions spring;
-    private final Map<MethodClassKey, AnnotatedMethod> methods = new ConcurrentHashMap<>();
+    private final MethodCache<AnnotatedMethod> methods = new MethodCache<>(this::read);
 
     private record AnnotatedMethod(
             TransactionSettings settings, @Nullable IdempotencyKeyExpression key, TransactionalInvoker invoker) {}
@@ -57,27 +54,15 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        AnnotatedMethod method = methodOf(invocation);
+        AnnotatedMethod method = methods.get(invocation);
         IdempotencyKey key = method.key() == null ? null : method.key().evaluate(invocation);
-        DistributedTransactions.Work<@Nullable Object> work =
-                context -> method.invoker()
+        DistributedTransactions.Work<@Nullable Object> work = context -> method.invoker()
                 .invoke(invocation, () -> requireFinished(invocation.proceed(), method.settings(), context));
         if (invocation.getMethod().getReturnType() == void.class) {
             transactions.get().runWithoutResult(method.settings(), key, work);
             return null;
         }
         return transactions.get().run(method.settings(), key, work);
-    }
-
-    private AnnotatedMethod methodOf(MethodInvocation invocation) {
-        Class<?> type = SpringTransactions.targetClass(invocation);
-        MethodClassKey key = new MethodClassKey(invocation.getMethod(), type);
-        AnnotatedMethod method = methods.get(key);
-        if (method == null) {
-            method = read(invocation.getMethod(), type);
-            methods.put(key, method);
-        }
-        return method;
     }
 
     private AnnotatedMethod read(Method method, Class<?> type) {

@@ -4,15 +4,13 @@ import io.assent.participant.BranchOutside;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.protocol.api.ProblemType;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.MethodClassKey;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -23,9 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class BranchInterceptor implements MethodInterceptor {
 
     private final @Nullable UnitsOfWork units;
-    private final SpringTransactions spring;
     private final Supplier<OrmSupport> orm;
-    private final Map<MethodClassKey, BranchMethod> methods = new ConcurrentHashMap<>();
+    private final MethodCache<BranchMethod> methods;
 
     /**
      * Creates the advice.
@@ -34,13 +31,13 @@ public final class BranchInterceptor implements MethodInterceptor {
      */
     public BranchInterceptor(@Nullable UnitsOfWork units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
-        this.spring = spring;
+        this.methods = new MethodCache<>((method, type) -> BranchMethod.of(method, type, spring));
         this.orm = orm;
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        BranchMethod method = methodOf(invocation);
+        BranchMethod method = methods.get(invocation);
         if (units == null) {
             return method.invokeLocally(invocation);
         }
@@ -64,17 +61,6 @@ public final class BranchInterceptor implements MethodInterceptor {
         } finally {
             shared.close();
         }
-    }
-
-    private BranchMethod methodOf(MethodInvocation invocation) {
-        Class<?> type = SpringTransactions.targetClass(invocation);
-        MethodClassKey key = new MethodClassKey(invocation.getMethod(), type);
-        BranchMethod method = methods.get(key);
-        if (method == null) {
-            method = BranchMethod.of(invocation.getMethod(), type, spring);
-            methods.put(key, method);
-        }
-        return method;
     }
 
     private static void requireLocal(BranchMethod method) {

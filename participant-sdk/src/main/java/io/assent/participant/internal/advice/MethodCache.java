@@ -1,0 +1,33 @@
+package io.assent.participant.internal.advice;
+
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.core.MethodClassKey;
+
+/** Caches what an interceptor reads from the annotations of a method and its target class. */
+public final class MethodCache<T> {
+
+    private final Map<MethodClassKey, T> entries = new ConcurrentHashMap<>();
+    private final BiFunction<Method, Class<?>, T> reader;
+
+    /** Creates a cache that calls the reader for each new combination of method and target class. */
+    public MethodCache(BiFunction<Method, Class<?>, T> reader) {
+        this.reader = reader;
+    }
+
+    /** Returns the entry for the invoked method. */
+    public T get(MethodInvocation invocation) {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        MethodClassKey key = new MethodClassKey(invocation.getMethod(), type);
+        T entry = entries.get(key);
+        if (entry == null) {
+            // Not computeIfAbsent: the reader may create beans that call other advised methods.
+            entry = reader.apply(invocation.getMethod(), type);
+            entries.put(key, entry);
+        }
+        return entry;
+    }
+}
