@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import org.springframework.util.FileSystemUtils;
 
-/** A server whose programs are installed on this machine, run by the script that the sample's banks use too. */
+/** A server whose programs are installed on this machine. It has a temporary directory and a free port. */
 abstract class InstalledServer extends DatabaseServer {
 
     private static final Path SCRIPT = Path.of("..", "sample-bank", "database").toAbsolutePath();
@@ -28,8 +28,20 @@ abstract class InstalledServer extends DatabaseServer {
     private final Path folder;
     private final ChildProcess server;
 
-    /** Starts the server. If it is not installed, the test is skipped with a message that names the package. */
+    /** Prepares a directory for a server. */
+    @FunctionalInterface
+    interface Setup {
+        /** Returns the command that runs the server in the foreground. */
+        List<String> prepare(Path folder, int port);
+    }
+
+    /** Starts the server with the script that the sample's banks use too. */
     InstalledServer(String engine) {
+        this(engine, (folder, port) -> scriptCommand(engine, folder, port));
+    }
+
+    /** Starts the server with a command of its own. */
+    InstalledServer(String engine, Setup setup) {
         try {
             // The server may run as a different user than the tests.
             folder = Files.createTempDirectory("assent-" + engine);
@@ -37,15 +49,17 @@ abstract class InstalledServer extends DatabaseServer {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        server = new ChildProcess(engine, setup.prepare(folder, port), folder);
+        start();
+        Runtime.getRuntime().addShutdownHook(new Thread(this::remove));
+    }
+
+    /** If the server is not installed, the test is skipped with a message that names the package. */
+    private static List<String> scriptCommand(String engine, Path folder, int port) {
         Command.Result check = Command.of(SCRIPT.toString(), engine, "--check", folder.toString())
                 .run();
         assumeTrue(check.succeeded(), check.output());
-        server = new ChildProcess(
-                engine,
-                List.of(SCRIPT.toString(), engine, folder.resolve("data").toString(), Integer.toString(port)),
-                folder);
-        start();
-        Runtime.getRuntime().addShutdownHook(new Thread(this::remove));
+        return List.of(SCRIPT.toString(), engine, folder.resolve("data").toString(), Integer.toString(port));
     }
 
     private void start() {
