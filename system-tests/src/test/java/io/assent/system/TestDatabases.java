@@ -1,10 +1,9 @@
 package io.assent.system;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.Engine;
 import io.assent.launcher.Command;
+import io.assent.protocol.RequiredDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +17,7 @@ public final class TestDatabases {
     private TestDatabases() {}
 
     /**
-     * Parses a value of the demo's {@code --database} option, and skips the test if a server is not installed.
+     * Parses a value of the demo's {@code --database} option, and checks that the servers are installed.
      *
      * @param directory the cluster's directory. Under root the servers run as other users, who must be able to enter it.
      */
@@ -29,7 +28,7 @@ public final class TestDatabases {
                 Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
                 Command.Result check = Command.of(SCRIPT.toString(), engine.toString(), "--check", directory.toString())
                         .run();
-                assumeTrue(check.succeeded(), "skipped: " + check.output().strip());
+                RequiredDatabase.check(check.succeeded(), check.output().strip());
             }
         }
         return databases;

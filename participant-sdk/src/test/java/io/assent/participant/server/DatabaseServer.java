@@ -28,12 +28,12 @@ public abstract class DatabaseServer {
         return H2Server.shared();
     }
 
-    /** PostgreSQL, as it is installed on this machine; the test is skipped where it is not. */
+    /** PostgreSQL, as it is installed on this machine; without it, the test is skipped, or fails in the full tier. */
     public static DatabaseServer postgres() {
         return PostgresServer.shared();
     }
 
-    /** MariaDB, as it is installed on this machine; the test is skipped where it is not. */
+    /** MariaDB, as it is installed on this machine; without it, the test is skipped, or fails in the full tier. */
     public static DatabaseServer mariaDb() {
         return MariaDbServer.shared();
     }

@@ -1,10 +1,9 @@
 package io.assent.participant.server;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Command;
 import io.assent.launcher.Ports;
+import io.assent.protocol.RequiredDatabase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -54,11 +53,11 @@ abstract class InstalledServer extends DatabaseServer {
         Runtime.getRuntime().addShutdownHook(new Thread(this::remove));
     }
 
-    /** If the server is not installed, the test is skipped with a message that names the package. */
+    /** If the server is not installed, the test is skipped or fails with a message that names the package. */
     private static List<String> scriptCommand(String engine, Path folder, int port) {
         Command.Result check = Command.of(SCRIPT.toString(), engine, "--check", folder.toString())
                 .run();
-        assumeTrue(check.succeeded(), check.output());
+        RequiredDatabase.check(check.succeeded(), check.output().strip());
         return List.of(SCRIPT.toString(), engine, folder.resolve("data").toString(), Integer.toString(port));
     }
 
