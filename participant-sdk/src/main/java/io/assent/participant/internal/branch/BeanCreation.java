@@ -19,7 +19,7 @@ final class BeanCreation {
 
     private BeanCreation() {}
 
-    /** Whether this thread makes a bean since it entered its transaction. Slow: only asked before a refusal. */
+    /** Returns whether this thread has begun to create a bean since it entered its transaction. Walks the stack. */
     static boolean isUnderWay() {
         Optional<String> nearest = StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
