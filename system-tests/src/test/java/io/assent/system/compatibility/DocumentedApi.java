@@ -29,6 +29,9 @@ final class DocumentedApi {
     /** Types that the documentation describes by their values instead of their names. */
     private static final Set<String> IMPLIED = Set.of("Headers");
 
+    /** Types that no page names, but that the released bank's crash points implement. */
+    private static final Set<String> USED_BY_BANK = Set.of("BranchResource", "ResourceBranch", "Ledger");
+
     /** A fenced block, an indented block, or inline code. */
     private static final Pattern CODE = Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
 
@@ -39,6 +42,7 @@ final class DocumentedApi {
     /** Returns the {@link Signatures} of the documented types and of the types in their signatures. */
     static List<String> of(Release release) throws IOException {
         Set<String> names = new TreeSet<>(IMPLIED);
+        names.addAll(USED_BY_BANK);
         for (Path page : pages(release.checkout())) {
             CODE.matcher(Files.readString(page))
                     .results()
