@@ -16,6 +16,8 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hibernate.Session;
+import org.hibernate.SessionEventListener;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.support.GeneratedKeyHolder;
@@ -129,8 +131,27 @@ final class JdbcScenarios {
                         .differsInBoth(Difference.OWN_CONNECTION, "IllegalStateException", "a=10"));
     }
 
+    /** Commits a second connection while the transaction manager commits, as an entity listener might. */
+    private static Object commitDuringFlush(Shop shop) {
+        shop.entities().unwrap(Session.class).addEventListeners(new SessionEventListener() {
+            @Override
+            public void flushStart() {
+                try {
+                    ownConnection(shop, true);
+                } catch (SQLException e) {
+                    throw new IllegalStateException(e);
+                }
+            }
+        });
+        return shop.itemA().quantity;
+    }
+
     private static List<Scenario> connections() {
         return List.of(
+                inside(
+                                "a second connection that commits during the flush",
+                                shop -> shop.required(() -> commitDuringFlush(shop)))
+                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
                 inside(
                         "a savepoint",
                         shop -> onConnection(shop, connection -> {

@@ -130,13 +130,10 @@ final class SpringScenarios {
                             status.setRollbackOnly();
                             return shop.add(1);
                         })),
-                inside("TransactionTemplate with REQUIRES_NEW", shop -> {
-                            TransactionTemplate template =
-                                    new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
-                            template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-                            template.execute(status -> shop.insert("log"));
-                            return fail(new IllegalStateException());
-                        })
+                inside(
+                        "TransactionTemplate with REQUIRES_NEW in a joined method",
+                        shop -> shop.required(() -> auditAndFail(shop))),
+                inside("TransactionTemplate with REQUIRES_NEW", SpringScenarios::auditAndFail)
                         .differs(INITIATOR, Difference.TEMPLATE_REQUIRES_NEW, "IllegalStateException", "a=10"),
                 around("a read-only transaction", (shop, tx) -> tx.readOnly(shop::quantity)),
                 around(
@@ -159,6 +156,13 @@ final class SpringScenarios {
                                 (shop, tx) -> catching(() -> tx.run(() -> fail(new IllegalStateException()))),
                                 (shop, tx) -> tx.run(() -> shop.add(1)))
                         .differs(BRANCH, Difference.FAILURE_ABORTS, "TransactionAbortedException", "a=10"));
+    }
+
+    private static Object auditAndFail(Shop shop) throws Exception {
+        TransactionTemplate template = new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
+        template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        template.execute(status -> shop.insert("log"));
+        return fail(new IllegalStateException());
     }
 
     private static List<Scenario> events() {
