@@ -518,6 +518,7 @@
                             <configuration>
                                 <systemPropertyVariables>
                                     <assent.sim.seeds>100000</assent.sim.seeds>
+                                    <assent.test.require-databases>true</assent.test.require-databases>
                                 </systemPropertyVariables>
                             </configuration>
                         </plugin>
@@ -527,6 +528,7 @@
                             <configuration>
                                 <systemPropertyVariables>
                                     <assent.tour>whole</assent.tour>
+                                    <assent.test.require-databases>true</assent.test.require-databases>
                                 </systemPropertyVariables>
                             </configuration>
                         </plugin>
