@@ -67,7 +67,7 @@ class MissingVoteIT {
     private static Map<String, String> troubles() {
         Map<String, String> troubles = new LinkedHashMap<>();
         troubles.put(answering("/nobody", aResponse().withStatus(404)), "answered 404: no participant listens");
-        troubles.put(answering("/secret", aResponse().withStatus(401)), "answered 401: coordinators and participants");
+        troubles.put(answering("/secret", aResponse().withStatus(401)), "answered 401: it was sent no secret");
         troubles.put(answering("/moved", aResponse().withStatus(302)), "answered 302: redirects are not followed");
         troubles.put(answering("/page", aResponse().withBody("<html>")), "something else than {\"replies\":[...]}");
         troubles.put(answering("/empty", okJson("{\"replies\":[]}")), "answered 200 without a reply to this message");

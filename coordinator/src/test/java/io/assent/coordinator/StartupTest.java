@@ -77,7 +77,7 @@ class StartupTest {
 
     @Test
     void refusesAShortSecretAndDoesNotShowIt(CapturedOutput output) {
-        assertRefused(output, "The shared secret", "--assent.security.secret=hunter2hunter2");
+        assertRefused(output, "assent.security.secret has 14 characters", "--assent.security.secret=hunter2hunter2");
         assertThat(output.getAll()).doesNotContain("hunter2");
     }
 

@@ -83,7 +83,7 @@ class FailureTest {
 
     @Test
     void aMissingSecretIsNamed() {
-        survives(aResponse().withStatus(401), "same secret", "rejected");
+        survives(aResponse().withStatus(401), "it was sent no secret", "rejected");
     }
 
     @Test

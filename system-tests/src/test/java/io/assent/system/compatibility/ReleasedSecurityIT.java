@@ -54,11 +54,7 @@ class ReleasedSecurityIT {
         Server firstShared = servers.startBank("first-shared", first, coordinator, SECRET);
         Server secondShared = servers.startBank("second-shared", second, coordinator, SECRET);
         Server signed = servers.startBank(
-                "signed",
-                second,
-                coordinator,
-                clientSecret("signed"),
-                "--assent.security.require-signature=true");
+                "signed", second, coordinator, clientSecret("signed"), "--assent.security.require-signature=true");
         Server unsigned = servers.startBank("unsigned", second, coordinator, clientSecret("unsigned"), SECRET);
         List<Server> banks = List.of(firstShared, secondShared, signed, unsigned);
         servers.awaitReady();
