@@ -93,7 +93,7 @@
         <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 
         <!-- What "check" complains about, "mvn spotless:apply" rewrites, and where Maven runs on a JDK before 21,
-             "mvn -N verify -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
+             "mvn -pl launcher verify -DskipTests -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
         <format>check</format>
 
         <!-- Set by modules whose tests have Mockito on the class path. -->
@@ -653,7 +653,7 @@
         </profile>
         <profile>
             <!-- Selects an installed JDK 21 or newer for compiling and testing. The formatter parses with the JDK that
-                 runs it, so the root project starts Maven once more on the selected JDK to check all modules. -->
+                 runs it, so the launcher module starts Maven once more on the selected JDK to check all modules. -->
             <id>maven-runs-on-an-older-jdk</id>
             <activation>
                 <jdk>(,21)</jdk>
@@ -675,40 +675,6 @@
                                 </goals>
                                 <configuration>
                                     <version>[21,)</version>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                    <plugin>
-                        <groupId>org.codehaus.mojo</groupId>
-                        <artifactId>exec-maven-plugin</artifactId>
-                        <version>${exec-maven-plugin.version}</version>
-                        <inherited>false</inherited>
-                        <executions>
-                            <execution>
-                                <id>format</id>
-                                <phase>verify</phase>
-                                <goals>
-                                    <goal>exec</goal>
-                                </goals>
-                                <configuration>
-                                    <executable>java</executable>
-                                    <arguments>
-                                        <argument>@${project.basedir}/.mvn/jvm.config</argument>
-                                        <argument>--enable-native-access=ALL-UNNAMED</argument>
-                                        <argument>-Dsun.misc.unsafe.memory.access=allow</argument>
-                                        <argument>-Dmaven.home=${maven.home}</argument>
-                                        <argument>-Dmaven.multiModuleProjectDirectory=${project.basedir}</argument>
-                                        <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-                                        <argument>-Dclassworlds.conf=${maven.home}/bin/m2.conf</argument>
-                                        <argument>-classpath</argument>
-                                        <argument>${maven.home}/boot/*</argument>
-                                        <argument>org.codehaus.plexus.classworlds.launcher.Launcher</argument>
-                                        <argument>--quiet</argument>
-                                        <argument>--batch-mode</argument>
-                                        <argument>-DspotlessFiles=${spotlessFiles}</argument>
-                                        <argument>spotless:${format}</argument>
-                                    </arguments>
                                 </configuration>
                             </execution>
                         </executions>

@@ -46,5 +46,51 @@
                 </dependency>
             </dependencies>
         </profile>
+        <profile>
+            <!-- Checks the format of all modules. See this profile in the root project. The check runs here because
+                 this module is built beside the protocol module, while nothing can be built beside the root project. -->
+            <id>maven-runs-on-an-older-jdk</id>
+            <activation>
+                <jdk>(,21)</jdk>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>exec-maven-plugin</artifactId>
+                        <version>${exec-maven-plugin.version}</version>
+                        <executions>
+                            <execution>
+                                <id>format</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>exec</goal>
+                                </goals>
+                                <configuration>
+                                    <executable>java</executable>
+                                    <workingDirectory>${maven.multiModuleProjectDirectory}</workingDirectory>
+                                    <arguments>
+                                        <argument>@${maven.multiModuleProjectDirectory}/.mvn/jvm.config</argument>
+                                        <argument>--enable-native-access=ALL-UNNAMED</argument>
+                                        <argument>-Dsun.misc.unsafe.memory.access=allow</argument>
+                                        <argument>-Dmaven.home=${maven.home}</argument>
+                                        <argument>-Dmaven.multiModuleProjectDirectory=${maven.multiModuleProjectDirectory}</argument>
+                                        <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
+                                        <argument>-Dclassworlds.conf=${maven.home}/bin/m2.conf</argument>
+                                        <argument>-classpath</argument>
+                                        <argument>${maven.home}/boot/*</argument>
+                                        <argument>org.codehaus.plexus.classworlds.launcher.Launcher</argument>
+                                        <argument>--quiet</argument>
+                                        <argument>--batch-mode</argument>
+                                        <argument>-DspotlessFiles=${spotlessFiles}</argument>
+                                        <argument>spotless:${format}</argument>
+                                    </arguments>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
     </profiles>
 </project>

@@ -15,6 +15,8 @@
 
     <properties>
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
+        <!-- Many of these tests wait for timeouts and lookups. -->
+        <test.forks>2</test.forks>
     </properties>
 
     <dependencies>

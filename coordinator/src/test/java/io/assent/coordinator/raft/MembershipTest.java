@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** A node that has lost its data comes back as a new replica (Q1): the lost one leaves first, then the new one comes in. */
 @Tag("Q1")
+@SystemTest
 class MembershipTest {
 
     @TempDir

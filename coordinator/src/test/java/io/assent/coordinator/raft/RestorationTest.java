@@ -9,6 +9,7 @@ import io.assent.coordinator.leader.Backups.Backup;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.TransactionStatus;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.springframework.util.FileSystemUtils;
 /** All replicas of two groups are lost: one node founds them anew from backups, and the others join it (D4). */
 @Tag("D3")
 @Tag("D4")
+@SystemTest
 class RestorationTest {
 
     @TempDir

@@ -8,6 +8,7 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
@@ -30,6 +32,8 @@ import org.springframework.util.FileSystemUtils;
  * until it joins as a new replica.
  */
 @SystemTest
+@Sampled
+@ExtendWith(ScenarioSample.class)
 class CoordinatorPausedAndWipedIT {
 
     /** Ten times the maximum duration of an election. */

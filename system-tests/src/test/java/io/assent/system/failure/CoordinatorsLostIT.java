@@ -21,12 +21,14 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills all coordinators at once while two banks transfer money. The tests share one cluster. */
 @SystemTest
 @Sampled
+@ExtendWith(ScenarioSample.class)
 class CoordinatorsLostIT {
 
     private static final int OUTAGES = CrashPointSample.current().isWhole() ? 2 : 1;

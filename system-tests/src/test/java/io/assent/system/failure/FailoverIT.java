@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
+import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Server;
 import io.assent.system.ExtractedJar;
 import io.assent.system.PlainHttp;
@@ -49,30 +50,33 @@ class FailoverIT {
             ClusterWorkload.ALL_PROTOCOLS.forEach(workload::awaitTransferUnder);
         });
 
-        workload.verifyFinalState();
-        workload.restart(cluster.bankA());
         verifyThatAResentTransferMovesMoneyOnce();
+
+        workload.verifyFinalState();
     }
 
     /** Shares this test's cluster, because starting another one would take longer than the check. */
     private void verifyThatAResentTransferMovesMoneyOnce() throws IOException {
         ClusterClient client = new ClusterClient(Duration.ofSeconds(60));
-        client.openAccount(cluster.bankA(), "payer", new BigDecimal("100"));
-        assertThat(sendOrder("10").statusCode()).as("the payee is unknown").isEqualTo(404);
+        assertThat(sendOrder("1").statusCode()).as("the payee is unknown").isEqualTo(404);
         client.openAccount(cluster.bankA(), "payee", BigDecimal.ZERO);
 
-        HttpResponse<String> first = sendOrder("10");
+        HttpResponse<String> first = sendOrder("1");
 
         assertThat(first.statusCode()).as(first.body()).isEqualTo(200);
-        assertThat(sendOrder("10.00").body()).isEqualTo(first.body());
-        assertThat(sendOrder("11").statusCode()).isEqualTo(422);
-        assertThat(PlainHttp.get(cluster.bankA().url() + "/accounts/payer").body())
-                .contains("\"balance\":90");
+        assertThat(sendOrder("1.00").body()).isEqualTo(first.body());
+        assertThat(sendOrder("2").statusCode()).isEqualTo(422);
+        assertThat(PlainHttp.get(cluster.bankA().url() + "/accounts/payee").body())
+                .contains("\"balance\":1.00");
     }
 
     private HttpResponse<String> sendOrder(String amount) throws IOException {
         String order = """
-                {"from":{"bank":"%s","account":"payer"},"to":{"bank":"%s","account":"payee"},"amount":%s}""".formatted(cluster.bankA().url(), cluster.bankA().url(), amount);
+                {"from":{"bank":"%s","account":"%s"},"to":{"bank":"%s","account":"payee"},"amount":%s}""".formatted(
+                        cluster.bankA().url(),
+                        ScriptedTransfers.ACCOUNTS.getFirst(),
+                        cluster.bankA().url(),
+                        amount);
         return PlainHttp.post(cluster.bankA().url() + "/transfers", order, "Idempotency-Key", "order-4711");
     }
 }
