@@ -106,8 +106,8 @@
         <test.forks>1</test.forks>
         <test.timeoutSeconds>1800</test.timeoutSeconds>
 
-        <!-- The default tier leaves out the tests marked @SystemTest. See the profiles "system" and "full". -->
-        <excludedGroups>system,mysql</excludedGroups>
+        <!-- The default tier leaves out the tests marked @SystemTest or @FullTierTest. See the profiles "system" and "full". -->
+        <excludedGroups>system,full</excludedGroups>
 
         <classes.directory>classes</classes.directory>
     </properties>

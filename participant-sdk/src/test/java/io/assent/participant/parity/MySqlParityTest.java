@@ -1,9 +1,9 @@
 package io.assent.participant.parity;
 
 import io.assent.participant.server.DatabaseServer;
-import io.assent.participant.server.MySqlTest;
+import io.assent.protocol.FullTierTest;
 
-@MySqlTest
+@FullTierTest
 class MySqlParityTest extends ParityContract {
 
     @Override

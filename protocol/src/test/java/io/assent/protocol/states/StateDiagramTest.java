@@ -5,7 +5,7 @@ import static org.junit.platform.engine.discovery.ClassNameFilter.includeClassNa
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectPackage;
 
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.simulation.Observed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
  * number of seeds of the simulator, here, so that it does not matter which tests run besides.
  * {@code -Dassent.states=write} writes the pages anew.
  */
-@SystemTest
+@FullTierTest
 class StateDiagramTest {
 
     private static final long SEEDS = 2_000;

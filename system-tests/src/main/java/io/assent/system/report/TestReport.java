@@ -55,9 +55,9 @@ public final class TestReport {
                 }
                 Path sources = module.resolve("src/test/java");
                 for (Path source : find(sources, Integer.MAX_VALUE, ".*(Test|IT)\\.java")) {
-                    // Tests that need MySQL run only in the full tier.
+                    // Annotations and base classes never run, and CI does not run the full tier.
                     if (!Files.readString(source)
-                            .matches("(?s).*\\n((public )?(@interface|abstract class) |@MySqlTest\\n).*")) {
+                            .matches("(?s).*\\n((public )?(@interface|abstract class) |@FullTierTest\\n).*")) {
                         sourceClasses.add(sources.relativize(source)
                                 .toString()
                                 .replace(".java", "")

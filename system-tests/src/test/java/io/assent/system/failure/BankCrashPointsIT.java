@@ -22,7 +22,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Halts and restarts each bank at one crash point after another while both transfer money. Every transaction must end
@@ -53,8 +54,14 @@ class BankCrashPointsIT {
         workload = ClusterWorkload.prepare(cluster, ClusterWorkload.ALL_PROTOCOLS);
     }
 
+    /** A sample uses one of the two clusters, because starting a cluster costs as much as its crash points. */
+    static List<Arguments> clusters() {
+        return CrashPointSample.current()
+                .choose(1, List.of(Arguments.of("h2", 0), Arguments.of("postgres+mariadb", 2)));
+    }
+
     @ParameterizedTest
-    @CsvSource({"h2, 0", "postgres+mariadb, 2"})
+    @MethodSource("clusters")
     void outcomesAgreeWhereverABankCrashes(String databases, int firstBank) throws Exception {
         startCluster(databases);
         CrashPointSample sample = CrashPointSample.current();

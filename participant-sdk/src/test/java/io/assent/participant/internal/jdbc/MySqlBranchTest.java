@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.participant.server.MySqlTest;
+import io.assent.protocol.FullTierTest;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
-@MySqlTest
+@FullTierTest
 class MySqlBranchTest extends BranchContract {
 
     @Override

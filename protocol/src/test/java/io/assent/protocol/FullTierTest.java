@@ -1,19 +1,18 @@
-package io.assent.participant.server;
+package io.assent.protocol;
 
-import io.assent.protocol.Sampled;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** Marks a test that needs a MySQL server. It runs only in the full tier. */
+/** Marks a test that runs only in {@code mvn verify -Pfull}, because it is too slow for CI or needs MySQL. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Sampled
-@Tag(MySqlTest.TAG)
-public @interface MySqlTest {
+@Tag(FullTierTest.TAG)
+public @interface FullTierTest {
 
-    /** The tag by which the first tier excludes these tests. */
-    String TAG = "mysql";
+    /** The JUnit tag by which the first tier excludes these tests. */
+    String TAG = "full";
 }
