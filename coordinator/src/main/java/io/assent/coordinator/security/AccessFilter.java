@@ -21,15 +21,16 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.util.ServletRequestPathUtils;
 
 /**
- * Asks who calls, where secrets tell, and lets through who has the right to the route by {@link AccessRules}. Open to all are
- * the probes, which orchestrators call without credentials, the description of the API, and the files of the console, which
- * asks for the secret itself.
+ * Authenticates each request and authorizes it against {@link AccessRules}.
+ *
+ * <p>Some routes need no credentials: the health probes, because orchestrators call them without any, the public keys,
+ * the API description, and the static files of the console, which prompts for a secret itself.
  */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE + 10)
 final class AccessFilter extends OncePerRequestFilter {
 
-    /** Where the container puts what the connection has checked. */
+    /** The request attribute in which the container stores the verified client certificate chain. */
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
 
     private final Callers callers;
@@ -71,7 +72,10 @@ final class AccessFilter extends OncePerRequestFilter {
         return request.getHeader(HttpHeaders.AUTHORIZATION) == null;
     }
 
-    /** Another node, to which the request may be passed on, does not see the certificate: it takes this node's word. */
+    /**
+     * Wraps a request that was authenticated by certificate so that it can be forwarded. The next node does not see the
+     * certificate, so the wrapper supplies this node's credential and the name of the client.
+     */
     private HttpServletRequest vouched(HttpServletRequest request, String name) {
         return callers.nodeAuthorization()
                 .<HttpServletRequest>map(authorization -> new HttpServletRequestWrapper(request) {
@@ -99,7 +103,7 @@ final class AccessFilter extends OncePerRequestFilter {
             return caller;
         }
         Caller named = callers.named(name);
-        // Whoever may do everything may also send a name that means nothing here.
+        // A caller with all permissions keeps them if it names a client that is unknown on this node.
         return named == null && caller.mayDoEverything() ? caller : named;
     }
 
@@ -109,7 +113,7 @@ final class AccessFilter extends OncePerRequestFilter {
         }
         Caller caller = identify(request);
         if (caller != null && caller.mayDoEverything()) {
-            return caller; // Most calls, and they need no look at the path.
+            return caller; // The common case, which needs no path parsing.
         }
         PathContainer path = ServletRequestPathUtils.parse(request).pathWithinApplication();
         if (caller == null && !AccessRules.isOpen(request.getMethod(), path)) {

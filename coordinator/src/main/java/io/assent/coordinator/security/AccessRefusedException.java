@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** A caller is not known, or has no right to what it asks for; the message says what it takes. */
+/** Thrown when a caller is not authenticated or lacks a permission. The message states what is required. */
 public final class AccessRefusedException extends RuntimeException {
 
     private static final int LONGEST_SHOWN = 64;
@@ -17,7 +17,7 @@ public final class AccessRefusedException extends RuntimeException {
         this.type = type;
     }
 
-    /** UNAUTHENTICATED or FORBIDDEN. */
+    /** Returns {@code UNAUTHENTICATED} or {@code FORBIDDEN}. */
     public ProblemType type() {
         return type;
     }

@@ -19,8 +19,10 @@ import org.springframework.web.util.pattern.PathPattern;
 import org.springframework.web.util.pattern.PathPatternParser;
 
 /**
- * Which role may ask for what: the one table of all routes. What stands here for a PARTICIPANT it may do for its own
- * participants only, which the controllers check, because it depends on the body. Whoever may do everything is not asked.
+ * Defines the roles that may access each route. A caller with all permissions bypasses these rules.
+ *
+ * <p>A {@code PARTICIPANT} may act only for its own participant IDs. The controllers check that, because it depends on
+ * the request body.
  */
 public final class AccessRules {
 
@@ -28,15 +30,15 @@ public final class AccessRules {
     private static final String POST = "POST";
     private static final String ACCEPTOR = "/v1/acceptor";
 
-    /** For whoever has the shared secret, and no client: what shows or changes the process itself. */
+    /** Restricts a route to holders of the shared secret. Used for routes that expose or modify the process itself. */
     private static final Role[] NO_CLIENT = {};
 
-    /** The first that fits is the one. */
+    /** The rules for all routes. The first match applies. */
     private static final List<Rule> TABLE = List.of(
             rule(POST, "/v1/transactions", INITIATOR),
             rule(POST, "/v1/transactions/{id}/commit", INITIATOR),
             rule(POST, "/v1/transactions/{id}/abort", INITIATOR),
-            rule(POST, "/v1/batch", Role.values()), // Each request in it is checked by its own rule.
+            rule(POST, "/v1/batch", Role.values()), // Each batch item is checked against its own rule.
             rule(POST, "/v1/outcomes/lookup", PARTICIPANT),
             rule(POST, "/v1/acceptor/votes", PARTICIPANT),
             rule(POST, "/v1/transactions/{id}/branches", INITIATOR, PARTICIPANT),
@@ -66,7 +68,7 @@ public final class AccessRules {
             rule(GET, "/actuator/prometheus", OPERATOR, VIEWER),
             rule(GET, "/actuator/metrics/**", OPERATOR, VIEWER),
             rule(GET, "/actuator", OPERATOR, VIEWER),
-            rule(null, "/actuator/**", NO_CLIENT), // A heap dump has every secret in it.
+            rule(null, "/actuator/**", NO_CLIENT), // A heap dump contains every secret.
             rule(null, "/error", NO_CLIENT),
             open("/console/**"),
             open("/v3/api-docs/**"),
@@ -79,10 +81,10 @@ public final class AccessRules {
     private AccessRules() {}
 
     /**
-     * A line of the table.
+     * The access rule for one route.
      *
-     * @param method null for all
-     * @param roles of which one is enough; null when not even a secret is needed
+     * @param method the HTTP method, or {@code null} for any method
+     * @param roles the roles of which the caller needs one, or {@code null} if the route is public
      */
     private record Rule(
             @Nullable String method,
@@ -104,13 +106,16 @@ public final class AccessRules {
         return new Rule(null, PathPatternParser.defaultInstance.parse(path), null);
     }
 
-    /** Whether a request needs not even a secret. */
+    /** Returns whether the route is accessible without credentials. */
     static boolean isOpen(String method, PathContainer path) {
         Rule found = find(method, path);
         return found != null && found.roles() == null;
     }
 
-    /** A path with dots as a segment has no rule: what it leads to is not what it begins with. */
+    /**
+     * Returns the first matching rule, or {@code null} if there is none. A path with a {@code .} or {@code ..} segment
+     * matches no rule, because it can resolve to a different route than its prefix suggests.
+     */
     private static @Nullable Rule find(String method, PathContainer path) {
         for (Rule rule : TABLE) {
             if (rule.takes(method) && rule.path().matches(path)) {
@@ -127,11 +132,12 @@ public final class AccessRules {
     }
 
     /**
-     * Demands the right to a route.
+     * Checks that the caller may access a route.
      *
-     * @param path the path, or its template
-     * @throws AccessRefusedException when the caller has not the role that it takes
-     * @throws ResponseStatusException when there is no such route: what has no rule is closed to clients
+     * @param path the request path or its template
+     * @throws AccessRefusedException if the caller has none of the required roles
+     * @throws ResponseStatusException with status 404 or 405 if no rule matches; routes without a rule are closed to
+     *     clients
      */
     public static void require(Caller caller, String method, PathContainer path) {
         if (caller.mayDoEverything()) {

@@ -15,17 +15,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which URLs this node may call as a participant's endpoint: absolute, {@code http} or {@code https}, without user
- * info and fragment, and with an allowed host. Names are compared as they are written and never resolved.
+ * An allowlist of the URLs that this node may call as participant endpoints.
+ *
+ * <p>A URL must be absolute, use {@code http} or {@code https}, have neither user info nor a fragment, and name an
+ * allowed host. Host names are compared as written and never resolved.
  */
 public class AllowedEndpoints {
 
     private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.0/8", "::1");
 
-    /** As many URLs as there are lanes by default. */
+    /** The maximum number of cached URLs, which equals the default limit on endpoint queues. */
     private static final int REMEMBERED = 1_024;
 
-    /** A longer URL is judged each time, so that what is remembered stays small. */
+    /** The maximum length of a cached URL. Longer URLs are checked every time, which bounds the cache's memory. */
     private static final int LONGEST_REMEMBERED = 1_024;
 
     /** A host or bracketed IPv6 address, followed by a port. */
@@ -33,7 +35,7 @@ public class AllowedEndpoints {
 
     private final List<Rule> rules;
 
-    /** Every commit names the same few URLs, and the rules never change. */
+    /** A cache of accepted URLs. Commits repeat the same few URLs, and the rules never change. */
     private final Set<String> allowed = ConcurrentHashMap.newKeySet();
 
     private record Rule(HostRule host, @Nullable Integer port) {
@@ -52,26 +54,25 @@ public class AllowedEndpoints {
         }
     }
 
-    /** Why a URL is refused. */
+    /** The reason for rejecting a URL. */
     public enum Refusal {
-        /** It is not an absolute URL with a host. */
+        /** The value is not an absolute URL with a host. */
         NOT_A_URL,
-        /** It is a URL, and not one that this node may call. */
+        /** The value is a URL that this node may not call. */
         NOT_ALLOWED
     }
 
     /**
-     * A refusal in words.
+     * Describes why a URL was rejected.
      *
-     * @param kind what kind it is
-     * @param sentence what is wrong, to follow the name of the field
+     * @param sentence the error message, worded to follow the name of the field
      */
     public record Refused(Refusal kind, String sentence) {}
 
     /**
-     * The list that these rules make.
+     * Creates an allowlist from host rules.
      *
-     * @throws IllegalArgumentException when a rule cannot be read
+     * @throws IllegalArgumentException if a rule is not valid
      */
     public AllowedEndpoints(List<String> rules) {
         this.rules = rules.stream().map(Rule::parse).toList();
@@ -89,15 +90,15 @@ public class AllowedEndpoints {
         }
     }
 
-    /** Loopback only. */
+    /** Returns an allowlist that accepts only {@code localhost} and loopback addresses. */
     public static AllowedEndpoints loopbackOnly() {
         return new AllowedEndpoints(LOOPBACK);
     }
 
     /**
-     * Checks a URL.
+     * Checks a URL against the allowlist.
      *
-     * @return why it is refused, or nothing when it may be called
+     * @return the reason for rejecting the URL, or empty if it may be called
      */
     public Optional<Refused> refuses(String url) {
         if (allowed.contains(url)) {

@@ -5,12 +5,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who sends a request, and what it may do.
+ * The identity and permissions of the sender of a request.
  *
- * @param name its name among the clients, or null when callers are not told apart
- * @param description in words, for logs
- * @param roles its roles; of no account to one who may do everything
- * @param participants for which it may speak; null for one who may do everything
+ * @param name the client's name, or {@code null} if the caller is not identified individually
+ * @param description a description for logs and error messages
+ * @param roles the granted roles; ignored for a caller with all permissions
+ * @param participants the participant IDs for which the caller may act, or {@code null} for a caller with all
+ *     permissions
  */
 public record Caller(
         @Nullable String name,
@@ -18,23 +19,23 @@ public record Caller(
         Set<Role> roles,
         @Nullable Set<String> participants) {
 
-    /** Whoever reaches a node that demands no secret. */
+    /** Any caller of a node that requires no credentials. Has all permissions. */
     static final Caller ANYBODY = new Caller(null, "anybody", Set.of(), null);
 
-    /** Whoever has the secret that is the same for all. */
+    /** Any holder of the shared secret. Has all permissions. */
     static final Caller SHARED = new Caller(null, "anybody with assent.security.secret", Set.of(), null);
 
-    /** Somebody without a secret, at a path that is public. */
+    /** An unauthenticated caller of a public route. Has no permissions. */
     static final Caller STRANGER = new Caller(null, "somebody without a secret", Set.of(), Set.of());
 
     private static final String ATTRIBUTE = Caller.class.getName();
 
-    /** A client of the settings. */
+    /** Creates a named caller, for a configured client or the subject of a token. */
     static Caller client(String name, Set<Role> roles, Set<String> participants) {
         return new Caller(name, name, Set.copyOf(roles), Set.copyOf(participants));
     }
 
-    /** Who sent this request. */
+    /** Returns the caller that {@link AccessFilter} has attached to the request. */
     public static Caller of(HttpServletRequest request) {
         if (request.getAttribute(ATTRIBUTE) instanceof Caller caller) {
             return caller;
@@ -46,28 +47,28 @@ public record Caller(
         request.setAttribute(ATTRIBUTE, this);
     }
 
-    /** Whether it may do everything, as callers can that are not told apart. */
+    /** Returns whether this caller has all permissions, as {@link #ANYBODY} and {@link #SHARED} do. */
     boolean mayDoEverything() {
         return participants == null;
     }
 
-    /** Whether it may do what this role is there for. */
+    /** Returns whether this caller has the permissions of the given role. */
     public boolean is(Role role) {
         return mayDoEverything() || roles.contains(role);
     }
 
     /**
-     * Its idempotency key as one of all callers' keys: who guesses the key of another client must not learn the id of its
-     * transaction, because an id is all that it takes to commit or abort.
+     * Scopes an idempotency key to this caller. A client that guesses another client's key must not obtain the
+     * transaction ID, because the ID is sufficient to commit or abort.
      */
     public String own(String key) {
-        return name == null ? key : name + " " + key; // Neither has a blank in it.
+        return name == null ? key : name + " " + key; // Unambiguous, because neither contains a space.
     }
 
     /**
-     * Demands that it may speak for a participant.
+     * Checks that this caller may act for the given participant.
      *
-     * @throws AccessRefusedException when it may not
+     * @throws AccessRefusedException if it may not
      */
     public void requireToSpeakFor(String participant) {
         if (participants != null && !participants.contains(participant)) {

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundles;
 
-/** Tells by its secret, its token or its certificate who calls. Safe for use by several threads. */
+/** Authenticates callers by secret, JSON Web Token or client certificate. Thread-safe. */
 public final class Callers {
 
-    /** Nobody needs a secret. */
+    /** An instance that requires no credentials. */
     static final Callers ALL = new Callers(null, List.of(), null);
 
     private static final Logger LOG = LoggerFactory.getLogger(Callers.class);
@@ -28,10 +28,10 @@ public final class Callers {
     private final @Nullable JwtCallers tokens;
 
     /**
-     * Somebody of the settings.
+     * A client configured in {@code assent.security.clients}.
      *
-     * @param secrets its own; null when its certificate is enough
-     * @param certificate subject of its certificate, or null
+     * @param secrets the client's secret, or {@code null} if it authenticates only by certificate
+     * @param certificate the subject of the client's certificate, or {@code null}
      */
     record Client(
             Caller caller,
@@ -50,9 +50,10 @@ public final class Callers {
     }
 
     /**
-     * Those of the settings.
+     * Creates an instance from the configuration.
      *
-     * @throws StartupRefusedException when a secret is too weak, unreadable or given twice, or a client is described wrongly
+     * @throws StartupRefusedException if a secret is too weak, unreadable or used twice, if a client or the token
+     *     configuration is not valid, or if two-person resolution is enabled although callers cannot be told apart
      */
     public static Callers of(SecurityProperties properties, SslBundles bundles) {
         return of(properties, bundles, System::nanoTime);
@@ -88,17 +89,18 @@ public final class Callers {
         return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt, bundles));
     }
 
-    /** Whether whoever calls needs a secret. */
+    /** Returns whether callers must authenticate. */
     boolean needSecret() {
         return shared != null || !clients.isEmpty() || tokens != null;
     }
 
     /**
-     * Who calls, or null when the secret is missing or wrong. All secrets are compared, so that the time does not tell
-     * which one was nearly right.
+     * Authenticates a caller by its bearer token. The comparison does not stop at the first matching secret, so that
+     * response times reveal nothing about individual secrets.
      *
-     * @param authorization the header's value, or null when it is missing
-     * @throws AccessRefusedException when it has a token that is not good
+     * @param authorization the value of the {@code Authorization} header, or {@code null} if it is absent
+     * @return the caller, or {@code null} if the secret is missing, unknown or ambiguous
+     * @throws AccessRefusedException if the header contains a JSON Web Token that is not valid
      */
     @Nullable
     Caller identify(@Nullable String authorization) {
@@ -120,7 +122,7 @@ public final class Callers {
         for (Client client : clients) {
             for (BearerToken token : client.bearerTokens()) {
                 if (token.matches(offered)) {
-                    // Files may have become alike since the start.
+                    // Secrets are unique at startup, but a reloaded file can introduce a duplicate.
                     if (found != null && !found.equals(client.caller())) {
                         LOG.warn(
                                 "Two clients have the same secret, which is refused: {}, {}",
@@ -135,7 +137,7 @@ public final class Callers {
         return found;
     }
 
-    /** The client with this certificate, which the connection has checked; null when there is none. */
+    /** Returns the client with the subject of a certificate that TLS has already verified, or {@code null}. */
     @Nullable
     Caller withCertificate(X509Certificate certificate) {
         X500Principal subject = certificate.getSubjectX500Principal();
@@ -146,7 +148,7 @@ public final class Callers {
                 .orElse(null);
     }
 
-    /** The client of this name, for whom another node asks; null when there is none. */
+    /** Returns the configured client with the name given in a forwarded request, or {@code null} if there is none. */
     @Nullable
     Caller named(String name) {
         return clients.stream()
@@ -176,7 +178,10 @@ public final class Callers {
                 .anyMatch(role -> role != Role.OPERATOR && role != Role.VIEWER);
     }
 
-    /** The value of an Authorization header that other nodes take, if there is one. */
+    /**
+     * Returns the {@code Authorization} header value for requests to other nodes: the shared secret, or else the secret
+     * of the first {@code NODE} client that has one.
+     */
     Optional<String> nodeAuthorization() {
         return Optional.ofNullable(shared)
                 .map(secret -> secret.primary().authorization())

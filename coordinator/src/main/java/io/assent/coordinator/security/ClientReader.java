@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the clients of the settings. */
+/** Validates {@code assent.security.clients} and converts its entries to clients. */
 final class ClientReader {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._@-]{1,64}");

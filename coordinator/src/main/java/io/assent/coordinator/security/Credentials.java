@@ -87,15 +87,15 @@ public final class Credentials {
         return signingKey;
     }
 
-    /** The value of the Authorization header for requests to other nodes, if there is one. */
+    /** Returns the {@code Authorization} header value for requests to other nodes, if there is one. */
     public Optional<String> forNodes() {
         return callers.nodeAuthorization();
     }
 
     /**
-     * Demands that other nodes can be called.
+     * Checks that this node can authenticate to other nodes.
      *
-     * @throws StartupRefusedException when they want a secret and there is none to show
+     * @throws StartupRefusedException if authentication is required and this node has no secret to send
      */
     public void requireForNodes() {
         if (callers.needSecret() && forNodes().isEmpty()) {

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /** A rule that matches the host of a URL. */
 sealed interface HostRule {
 
-    /** Whether the rule allows a host: a lower-case name, or an IP address in its usual notation. */
+    /** Returns whether the rule matches the host, which is a lower-case name or an IP address literal. */
     boolean allows(String host);
 
     /** A host name, or a pattern with wildcards. */
@@ -30,7 +30,10 @@ sealed interface HostRule {
         }
     }
 
-    /** A range of addresses; names are never resolved, because they may resolve otherwise when they are called. */
+    /**
+     * A range of IP addresses. Names are never resolved, because a name may resolve to a different address by the time
+     * it is called.
+     */
     record Range(InetAddress network, int prefix) implements HostRule {
         @Override
         public boolean allows(String host) {
@@ -47,9 +50,9 @@ sealed interface HostRule {
     }
 
     /**
-     * Reads a rule.
+     * Parses a rule.
      *
-     * @throws IllegalArgumentException when it is neither a name, a pattern, an address nor a range
+     * @throws IllegalArgumentException if the text is not a host name, pattern, IP address or CIDR range
      */
     static HostRule parse(String text) {
         String rule = text.strip().toLowerCase(Locale.ROOT);

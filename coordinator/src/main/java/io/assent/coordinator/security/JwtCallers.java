@@ -26,10 +26,13 @@ import org.springframework.security.oauth2.jwt.JwtValidators;
 import org.springframework.security.oauth2.jwt.NimbusJwtDecoder;
 import org.springframework.web.server.ResponseStatusException;
 
-/** Tells by a JSON Web Token (RFC 7519) who calls. Safe for use by several threads. */
+/** Authenticates callers by JSON Web Token (RFC 7519). Thread-safe. */
 final class JwtCallers {
 
-    /** What can stand in a log line between quotation marks, and before a blank in a key. */
+    /**
+     * A valid caller name. It has no quotation marks, because log lines quote it, and no spaces, because a space
+     * separates it from the idempotency key.
+     */
     private static final Pattern NAME = Pattern.compile("[!-~&&[^\"]]{1,128}");
 
     private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+");
@@ -44,9 +47,10 @@ final class JwtCallers {
     }
 
     /**
-     * Those whom an issuer names, whose keys are asked for when the first token comes.
+     * Creates an instance for the configured issuer. The issuer's keys are downloaded when the first token arrives.
      *
-     * @throws StartupRefusedException when the settings would let in tokens that are not for this cluster
+     * @throws StartupRefusedException if the issuer or audience is missing, which would admit tokens that were issued
+     *     for other applications
      */
     static JwtCallers of(SecurityProperties.Jwt settings, SslBundles bundles) {
         String issuer = settings.issuerUri();
@@ -76,16 +80,16 @@ final class JwtCallers {
                 : settings.roles().values();
     }
 
-    /** Whether a text has the form of a token. */
+    /** Returns whether the text has the form of a JSON Web Token. */
     static boolean isToken(String text) {
         return TOKEN.matcher(text).matches();
     }
 
     /**
-     * Who calls.
+     * Verifies a token and returns the caller that it identifies.
      *
-     * @throws AccessRefusedException when the token is not good
-     * @throws ResponseStatusException when nobody can tell now, because the issuer does not answer
+     * @throws AccessRefusedException if the token is not valid
+     * @throws ResponseStatusException with status 503 if the issuer's keys are unavailable
      */
     Caller identify(String token) {
         Jwt jwt;
@@ -135,7 +139,9 @@ final class JwtCallers {
         return words;
     }
 
-    /** Names of claims may have dots themselves, as URLs have. */
+    /**
+     * Resolves a dot-separated claim path. An exact match takes precedence, because names such as URLs contain dots.
+     */
     private static @Nullable Object claim(Map<?, ?> claims, String path) {
         Object whole = claims.get(path);
         int dot = path.indexOf('.');

@@ -1,14 +1,14 @@
 package io.assent.coordinator.security;
 
-/** What a client of the coordinators is there for. {@link AccessRules} says what each may do. */
+/** A role that can be granted to a client. {@link AccessRules} defines the permissions of each role. */
 public enum Role {
-    /** Begins transactions, and commits or aborts them. */
+    /** Begins, commits and aborts transactions. */
     INITIATOR,
-    /** Has branches in transactions, and speaks for these alone. */
+    /** Enlists, votes and looks up outcomes, for its own participant IDs only. */
     PARTICIPANT,
-    /** Sees everything, and ends what is stuck. */
+    /** Has the permissions of a viewer, and also resolves branches, takes backups and transfers leadership. */
     OPERATOR,
-    /** Sees everything, and changes nothing. */
+    /** Has read-only access to transactions, participants, cluster state and metrics. */
     VIEWER,
     /** Another coordinator of the cluster. */
     NODE

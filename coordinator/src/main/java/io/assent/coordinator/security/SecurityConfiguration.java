@@ -7,11 +7,14 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
 
-/** Makes who may call, the allow-list and the checks of a start from the settings. */
+/** Configures authentication and the endpoint allowlist, and fails startup if the configuration is unsafe. */
 @Configuration(proxyBeanMethods = false)
 class SecurityConfiguration {
 
-    /** Others are not served without a secret, unless the settings say so. */
+    /**
+     * Creates the authenticator. A node that listens on a non-loopback address must require credentials, unless
+     * {@code assent.security.open} is set.
+     */
     @Bean
     Callers callers(SecurityProperties properties, ServerProperties server, SslBundles bundles) {
         Callers callers = Callers.of(properties, bundles);
@@ -31,7 +34,10 @@ class SecurityConfiguration {
         return Credentials.of(properties, callers);
     }
 
-    /** Made after the callers: of the two refusals, the missing secret is told first. */
+    /**
+     * Creates the endpoint allowlist. Depends on {@code callers} so that a missing secret is reported before a missing
+     * allowlist.
+     */
     @Bean
     @DependsOn("callers")
     AllowedEndpoints allowedEndpoints(EndpointProperties properties, ServerProperties server) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The key pair with which this node signs requests. It is generated at startup and never stored. Thread-safe. */
 public final class SigningKey {
 
-    /** For so long a signature counts. A participant's clock may be wrong by half of it. */
+    /** The lifetime of a signature. A participant's clock may be off by up to half of it. */
     private static final Duration LIFE = Duration.ofHours(1);
 
     /** The size of the signature cache, which is emptied when it is full. */
@@ -44,12 +44,12 @@ public final class SigningKey {
         }
     }
 
-    /** Its name in signatures. */
+    /** Returns the key ID that signatures refer to. */
     public String id() {
         return id;
     }
 
-    /** The public half as X.509 writes it, in Base64. */
+    /** Returns the public key in X.509 format, encoded as Base64. */
     public String publicKey() {
         return Base64.getEncoder().encodeToString(pair.getPublic().getEncoded());
     }

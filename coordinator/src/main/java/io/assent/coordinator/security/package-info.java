@@ -1,4 +1,7 @@
-/** Who may call this node, whom it may call, and the settings with which it refuses to start. */
+/**
+ * Authentication and authorization of callers, the allowlist and credentials for outgoing requests, and the startup
+ * checks of the security configuration.
+ */
 @NullMarked
 package io.assent.coordinator.security;
 
