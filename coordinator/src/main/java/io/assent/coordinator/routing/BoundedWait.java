@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.springframework.stereotype.Component;
 
-/** Lets requests wait for something to come true, on their own threads: a bounded time, and a bounded number of them. */
+/** Blocks request threads until a condition holds. Both the waiting time and the number of waiters are limited. */
 @Component
 public final class BoundedWait {
 
@@ -23,9 +23,9 @@ public final class BoundedWait {
     }
 
     /**
-     * Tries at once, then again and again.
+     * Runs an attempt immediately and retries it until it returns a result.
      *
-     * @return what the attempt gave at last, or nothing when the time is over or too many wait already
+     * @return the result, or empty on timeout, on interruption, or if too many requests are already waiting
      */
     public <T> Optional<T> until(Supplier<Optional<T>> attempt) {
         Optional<T> first = attempt.get();
@@ -47,13 +47,13 @@ public final class BoundedWait {
         }
     }
 
-    /** Waits in the same way until a condition holds; false when it does not. */
+    /** Waits as {@link #until} does for a condition, and returns whether it holds. */
     public boolean holds(BooleanSupplier condition) {
         return until(() -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty())
                 .isPresent();
     }
 
-    /** How long a request waits at most. */
+    /** Returns the maximum time that a request waits. */
     public Duration longest() {
         return longest;
     }

@@ -9,23 +9,22 @@ import java.io.ByteArrayInputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 
-/** A request whose whole body is in memory, so that it can be read here and then, if need be, sent to another node. */
+/** A request whose body is buffered in memory, so that it can be both read locally and forwarded to another node. */
 public final class BufferedRequest extends HttpServletRequestWrapper {
 
     private final byte[] body;
 
     /**
-     * A request with its body.
+     * Wraps a request whose input stream has been consumed.
      *
-     * @param request the request, its body read already
-     * @param body the body
+     * @param body the bytes that were read from the request
      */
     public BufferedRequest(HttpServletRequest request, byte[] body) {
         super(request);
         this.body = body.clone();
     }
 
-    /** The body; empty when there was none. */
+    /** Returns a copy of the body, which is empty if the request had none. */
     public byte[] body() {
         return body.clone();
     }

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/cluster} and {@code GET /v1/cluster/slots}. */
+/** Handles {@code GET /v1/cluster} and {@code GET /v1/cluster/slots}. */
 @RestController
 final class ClusterController {
 
-    /** The number of groups cannot be changed, and so the slots stay where they are. */
+    /** The version of the slot assignment. It is constant because the number of groups cannot change. */
     private static final long SLOTS_VERSION = 1;
 
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-    /** So long one view serves all callers, so that many cost the other nodes no more than one. */
+    /** How long the merged view is cached, so that the load on other nodes does not grow with the number of callers. */
     private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ClusterLayout layout;
@@ -35,7 +35,7 @@ final class ClusterController {
         this.others = others;
     }
 
-    /** This node's own view, completed by those of the others unless one of them asks. */
+    /** Returns this node's view merged with those of the other nodes, or only its own for a forwarded request. */
     @GetMapping("/v1/cluster")
     ClusterView cluster(HttpServletRequest request) {
         IncomingRequest incoming = IncomingRequest.of(request);

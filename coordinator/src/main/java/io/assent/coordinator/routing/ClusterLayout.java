@@ -14,9 +14,10 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.stereotype.Component;
 
 /**
- * Which node holds which group, computed by every node from the same configuration with the same result. Replicas are
- * placed by rendezvous hashing (Thaler and Ravishankar 1998), so a node more or less moves few of them.
- * Immutable.
+ * The assignment of groups to nodes. Every node computes the same layout from the same configuration. Immutable.
+ *
+ * <p>Replicas are placed by rendezvous hashing (Thaler and Ravishankar 1998), so adding or removing a node moves few of
+ * them.
  */
 @Component
 public final class ClusterLayout {
@@ -27,20 +28,20 @@ public final class ClusterLayout {
     private final @Nullable String joinedThrough;
 
     /**
-     * A node.
+     * A node of the cluster.
      *
-     * @param id its name
-     * @param url base URL of its REST API, or null for a node alone, which knows its own only when it listens
-     * @param raft host and port of its replicated log, or null for a node alone, which needs none
+     * @param url the base URL of its REST API, or {@code null} for a standalone node, whose URL is known only once it
+     *     listens
+     * @param raft the host and port of its replicated log, or {@code null} for a standalone node, which needs none
      */
     public record Node(
             String id, @Nullable String url, @Nullable String raft) {}
 
     /**
-     * A group.
+     * A replication group and its placement.
      *
-     * @param id its number
-     * @param replicas the nodes that hold it
+     * @param id the group number
+     * @param replicas the nodes that host a replica
      */
     public record Group(int id, List<Node> replicas) {
         public Group {
@@ -49,9 +50,10 @@ public final class ClusterLayout {
     }
 
     /**
-     * The layout that the configuration describes.
+     * Computes the layout from the configuration.
      *
-     * @throws InvalidConfigurationPropertyValueException when this node is not among the nodes
+     * @throws InvalidConfigurationPropertyValueException if this node is not among the configured nodes, or
+     *     {@code assent.cluster.join} is not the URL of another configured node
      */
     public ClusterLayout(NodeProperties node, ClusterProperties cluster) {
         nodes = cluster.nodes().isEmpty()
@@ -94,46 +96,49 @@ public final class ClusterLayout {
         return ByteBuffer.wrap(Sha256.of(group + "/" + node.id())).getLong();
     }
 
-    /** This node. */
+    /** Returns this node. */
     public Node self() {
         return self;
     }
 
-    /** Base URL of another node through which this one joins if it has no data, or null when it does not. */
+    /** Returns the base URL of the node through which this node joins if it has no data, or {@code null} if not set. */
     public @Nullable String joinedThrough() {
         return joinedThrough;
     }
 
-    /** All nodes, sorted by id. */
+    /** Returns all nodes, sorted by ID. */
     public List<Node> nodes() {
         return nodes;
     }
 
-    /** All groups, by number. */
+    /** Returns all groups, sorted by number. */
     public List<Group> groups() {
         return groups;
     }
 
-    /** The hash slots that a group owns, an even share: it begins the transactions of their idempotency keys. */
+    /**
+     * Returns the hash slots that a group owns. Slots are divided evenly, and a group begins the transactions whose
+     * idempotency keys hash to its slots.
+     */
     public SlotRange slotsOf(int group) {
         int end = (group + 1) * SlotRange.SLOTS / groups.size();
         return new SlotRange(group * SlotRange.SLOTS / groups.size(), end - 1);
     }
 
-    /** The group that begins the transaction of this idempotency key (rule D2). */
+    /** Returns the group that begins the transaction with the given idempotency key (rule D2). */
     public int groupOf(String key) {
         return ((SlotRange.slotOf(key) + 1) * groups.size() - 1) / SlotRange.SLOTS;
     }
 
-    /** The group with this number, or nothing when the cluster has none. */
+    /** Returns the group with the given number, or empty if there is none. */
     public Optional<Group> group(int id) {
         return id >= 0 && id < groups.size() ? Optional.of(groups.get(id)) : Optional.empty();
     }
 
     /**
-     * The group whose number a request names.
+     * Returns the group whose number is given in a request.
      *
-     * @throws RefusedRequestException when the cluster has none of this number
+     * @throws RefusedRequestException if the cluster has no such group
      */
     public Group namedGroup(String number) {
         return Optional.of(number)
@@ -142,12 +147,12 @@ public final class ClusterLayout {
                 .orElseThrow(() -> RefusedRequestException.ofField("group", "must be a group of the cluster"));
     }
 
-    /** The node with this name, or nothing. */
+    /** Returns the node with the given ID, or empty if there is none. */
     public Optional<Node> node(@Nullable String id) {
         return nodes.stream().filter(node -> Objects.equals(node.id(), id)).findFirst();
     }
 
-    /** Base URLs of those of these nodes that are not this one. */
+    /** Returns the base URLs of the given nodes, excluding this node. */
     public List<String> others(Collection<Node> among) {
         return among.stream()
                 .filter(node -> !node.equals(self))
@@ -155,7 +160,7 @@ public final class ClusterLayout {
                 .toList();
     }
 
-    /** Whether this node is the only one. */
+    /** Returns whether this is the only node of the cluster. */
     public boolean isAlone() {
         return nodes.size() == 1;
     }

@@ -8,7 +8,11 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one view of those of several nodes, this one's first, each of which is sure of itself only. */
+/**
+ * Merges the cluster views of several nodes, each of which is authoritative only about itself.
+ *
+ * @param all the views, starting with this node's
+ */
 record ClusterMerge(List<ClusterView> all) {
 
     ClusterView view() {
@@ -19,7 +23,7 @@ record ClusterMerge(List<ClusterView> all) {
                 own.handedOverVotes());
     }
 
-    /** A node is up when it said so itself. */
+    /** Merges the state of a node, which is up only if it has reported so itself. */
     private ClusterView.Node node(ClusterView.Node seen) {
         return all.stream()
                 .flatMap(view -> view.nodes().stream())
@@ -29,7 +33,7 @@ record ClusterMerge(List<ClusterView> all) {
                 .orElseGet(() -> new ClusterView.Node(seen.id(), seen.url(), OwnView.DOWN, null));
     }
 
-    /** The view of the highest term knows the leader. */
+    /** Merges the state of a group. The leader is taken from the view with the highest term that names one. */
     private ClusterView.Group group(ClusterView.Group seen) {
         List<ClusterView.Group> views = all.stream()
                 .flatMap(view -> view.groups().stream())
@@ -65,7 +69,7 @@ record ClusterMerge(List<ClusterView> all) {
         return replicas;
     }
 
-    /** A replica of a group as one node sees it, if that node was asked and answered. */
+    /** Returns a replica as reported by the observer, or empty if the observer did not report it. */
     private Optional<ClusterView.Replica> as(String observer, int group, String node) {
         return all.stream()
                 .filter(view -> view.nodes().stream()

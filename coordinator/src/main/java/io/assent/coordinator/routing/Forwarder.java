@@ -27,11 +27,11 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 
-/** Passes a request on to another node, once, and brings its answer back as it is. */
+/** Forwards a request to another node, without retries, and returns that node's response. */
 @Component
 public final class Forwarder implements DisposableBean {
 
-    /** What of another node's answer is the caller's. */
+    /** The response headers that are passed back to the caller. */
     private static final List<String> BROUGHT_BACK = List.of(
             HttpHeaders.CONTENT_TYPE,
             HttpHeaders.LOCATION,
@@ -42,7 +42,7 @@ public final class Forwarder implements DisposableBean {
             Headers.INDEX,
             Headers.STALENESS);
 
-    /** How long the headers of an answer may take that goes on. */
+    /** The timeout for the headers of a streaming response. */
     private static final Duration BEGINNING = Duration.ofSeconds(5);
 
     private final Tls tls;
@@ -62,13 +62,13 @@ public final class Forwarder implements DisposableBean {
     }
 
     /**
-     * Asks another node.
+     * Forwards a request and waits for the complete response.
      *
-     * @param url its base URL
-     * @param timeout the time for its answer
-     * @return its answer, of any status
-     * @throws IOException when it gave none; what it did is not known
-     * @throws RefusedRequestException when as many requests as allowed are with other nodes
+     * @param url the base URL of the other node
+     * @param timeout the timeout for the response, including its body
+     * @return the response, whatever its status
+     * @throws IOException if no response arrived, in which case the request may or may not have taken effect
+     * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
         if (!places.tryAcquire()) {

@@ -14,34 +14,37 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The groups of which this node holds a replica. Immutable. */
+/** The groups of which this node hosts a replica. Immutable. */
 public final class HostedGroups {
 
     private final SortedMap<Integer, Group> byNumber = new TreeMap<>();
 
-    /** These groups; their numbers differ. */
+    /** Creates an instance for the given groups, whose numbers must be distinct. */
     public HostedGroups(List<? extends Group> groups) {
         groups.forEach(group -> byNumber.put(group.number(), group));
     }
 
-    /** The groups, by number. */
+    /** Returns the groups, sorted by number. */
     public Collection<Group> all() {
         return Collections.unmodifiableCollection(byNumber.values());
     }
 
-    /** The group with this number, or nothing when this node holds no replica of it. */
+    /** Returns the group with the given number, or empty if this node hosts no replica of it. */
     public Optional<Group> group(int number) {
         return Optional.ofNullable(byNumber.get(number));
     }
 
-    /** The same, unless the replica is empty: then it knows nothing, not even which incarnation is ours. */
+    /**
+     * Returns the group only if its local replica is initialized. An empty replica does not even know the group's
+     * incarnation.
+     */
     public Optional<Group> founded(int number) {
         return group(number).filter(group -> group.state().founded() != null);
     }
 
     /**
-     * The horizons as they are written on the wire, one for each incarnation that has forgotten something: every id of
-     * that incarnation that sorts at or below it is forgotten.
+     * Returns the retention horizons in wire format, one for each incarnation that has discarded outcomes. The outcome
+     * of every ID of that incarnation that sorts at or below the horizon has been discarded.
      */
     public List<String> horizons() {
         return byNumber.values().stream()

@@ -12,17 +12,17 @@ import org.springframework.http.MediaType;
 import org.springframework.web.util.WebUtils;
 
 /**
- * A request to the API in the form in which another node can be asked the same.
+ * An API request in a form that can be forwarded to another node.
  *
- * @param target path and query
- * @param headers what the caller said that matters to the answer
- * @param content gives the body; empty when there is none
- * @param forwarded whether another node passed it on already; it is never passed on again
+ * @param target the path and query
+ * @param headers the request headers that affect the response
+ * @param content supplies the body, which is empty if there is none
+ * @param forwarded whether another node has forwarded the request; such a request is never forwarded again
  */
 public record IncomingRequest(
         String method, String target, SortedMap<String, String> headers, Supplier<byte[]> content, boolean forwarded) {
 
-    /** What a caller says that matters to the answer; the secret is one of them. */
+    /** The request headers that are forwarded. They include the caller's credential. */
     private static final List<String> PASSED_ON = List.of(
             HttpHeaders.CONTENT_TYPE,
             HttpHeaders.ACCEPT,
@@ -30,7 +30,7 @@ public record IncomingRequest(
             Headers.CALLER,
             Headers.IDEMPOTENCY_KEY);
 
-    /** The request as the container has it; its body was buffered before. */
+    /** Captures a servlet request. Its body, if any, must have been buffered in a {@link BufferedRequest}. */
     public static IncomingRequest of(HttpServletRequest request) {
         SortedMap<String, String> headers = new TreeMap<>();
         for (String name : PASSED_ON) {
@@ -49,7 +49,7 @@ public record IncomingRequest(
                 request.getHeader(Headers.FORWARDED) != null);
     }
 
-    /** The same request, for whoever needs another form of answer than the caller. */
+    /** Returns a copy without the {@code Accept} header, for when this node needs another format than the caller. */
     public IncomingRequest inAnyForm() {
         SortedMap<String, String> own = new TreeMap<>(headers);
         own.remove(HttpHeaders.ACCEPT);
@@ -57,10 +57,10 @@ public record IncomingRequest(
     }
 
     /**
-     * One of several requests that came as one, from the same caller.
+     * Creates the request for one item of this batch request, with the same caller.
      *
-     * @param key its idempotency key, or null
-     * @param ownBody written only if another node must be asked
+     * @param key the item's idempotency key, or {@code null}
+     * @param ownBody supplies the item's body; invoked only if the item is forwarded
      */
     public IncomingRequest part(String path, @Nullable String key, Supplier<byte[]> ownBody) {
         SortedMap<String, String> own = new TreeMap<>(headers);
@@ -73,7 +73,7 @@ public record IncomingRequest(
         return new IncomingRequest("POST", path, own, ownBody, forwarded);
     }
 
-    /** Never shows the headers: the secret is among them. */
+    /** Returns the method and target. Omits the headers, because they contain the caller's credential. */
     @Override
     public String toString() {
         return method + " " + target;

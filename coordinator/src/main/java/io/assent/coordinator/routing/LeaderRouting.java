@@ -19,9 +19,10 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 
 /**
- * Brings a request to the leader of a group: answered here where this node leads, else passed on, one hop. While there
- * is no leader the request is held, a bounded time and a bounded number of them, and tried again; what was passed on to
- * this node is never passed on again.
+ * Routes a request to the leader of a group. The request is handled locally if this node is the leader, and is
+ * forwarded otherwise. A forwarded request is never forwarded again.
+ *
+ * <p>While there is no leader, the request is held and retried within the limits of {@link BoundedWait}.
  */
 @Component
 public final class LeaderRouting {
@@ -36,10 +37,10 @@ public final class LeaderRouting {
     private final Duration peerTimeout;
     private final Map<Integer, String> hints = new ConcurrentHashMap<>();
 
-    /** What this node does with a request when it leads the group. */
+    /** Handles a request locally when this node leads the group. */
     @FunctionalInterface
     public interface Here {
-        /** The answer, or nothing when the node turned out not to lead any more. */
+        /** Returns the response, or empty if this node turns out to be no longer the leader. */
         Optional<ResponseEntity<?>> answer(Group group);
     }
 
@@ -59,11 +60,11 @@ public final class LeaderRouting {
     }
 
     /**
-     * Has the leader of a group answer.
+     * Executes a request at the leader of a group and returns the response.
      *
-     * @param patience how long the request itself asks to wait
-     * @throws NoLeaderException when no leader answered in time
-     * @throws RefusedRequestException when too many requests are with other nodes already
+     * @param patience how long the request itself may wait at the leader; added to the forwarding timeout
+     * @throws NoLeaderException if no leader responded in time
+     * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<?> atLeader(int group, IncomingRequest request, Duration patience, Here here) {
         Attempt attempt = new Attempt(group, request, patience, here);
@@ -71,10 +72,11 @@ public final class LeaderRouting {
     }
 
     /**
-     * Asks another node that leads a group, once and without waiting for a leader.
+     * Forwards a request to a remote leader once, without waiting for an election.
      *
-     * @param timeout the time for its answer
-     * @return its answer, or nothing when there is none, or when the request was passed on already
+     * @param timeout the response timeout
+     * @return the response, or empty if no remote leader is known, it did not respond, or the request has already been
+     *     forwarded
      */
     public Optional<ResponseEntity<byte[]>> askLeader(int group, IncomingRequest request, Duration timeout) {
         Optional<String> url = leaderUrl(group).filter(known -> !known.equals(ownUrl.get()));
@@ -89,12 +91,12 @@ public final class LeaderRouting {
         }
     }
 
-    /** The group, if this node leads it and is ready to answer. */
+    /** Returns the group if this node leads it and is ready to serve requests. */
     public Optional<Group> ledHere(int group) {
         return groups.group(group).filter(Group::isLedHere);
     }
 
-    /** Base URL of the node that leads the group, where that is known. */
+    /** Returns the base URL of the group's leader, if known. */
     public Optional<String> leaderUrl(int group) {
         Optional<Group> hosted = groups.group(group);
         if (hosted.isEmpty()) {
@@ -108,7 +110,7 @@ public final class LeaderRouting {
         return layout.node(node).flatMap(known -> Optional.ofNullable(known.url()));
     }
 
-    /** One request on its way to a leader. */
+    /** The routing state of one request across its retries. */
     private final class Attempt {
         private final int group;
         private final IncomingRequest request;
@@ -124,7 +126,7 @@ public final class LeaderRouting {
             this.here = here;
         }
 
-        /** Time is over: the refusal of another node, if there was one, else our own. */
+        /** Returns the last 503 response from another node, or throws {@link NoLeaderException} if there was none. */
         ResponseEntity<?> giveUp() {
             if (refusal != null) {
                 return refusal;
@@ -143,7 +145,7 @@ public final class LeaderRouting {
             }
             Optional<Group> hosted = groups.group(group);
             if (request.forwarded()) {
-                // It waits here for this node's own leadership, and goes back when another one leads.
+                // A forwarded request waits for this node to become the leader, and fails if another node leads.
                 if (hosted.isEmpty() || isOther(hosted.get().leadership())) {
                     giveUp();
                 }
@@ -157,7 +159,10 @@ public final class LeaderRouting {
             return url.flatMap(this::forward);
         }
 
-        /** For a group without a replica here: who was named as leader, or one replica after the other. */
+        /**
+         * Selects the target for a group without a local replica: the last reported leader, or else each replica in
+         * turn.
+         */
         private Optional<String> hintOrReplica() {
             String hint = hints.get(group);
             if (hint != null) {
@@ -183,7 +188,9 @@ public final class LeaderRouting {
             }
         }
 
-        /** Only a configured node is believed: the secret goes where the hint points. */
+        /**
+         * Remembers the reported leader only if it is a configured node, because credentials will be sent to that URL.
+         */
         private void noteLeader(@Nullable String url) {
             if (url != null && layout.others(layout.nodes()).contains(url)) {
                 hints.put(group, url);
@@ -194,9 +201,11 @@ public final class LeaderRouting {
     }
 
     /**
-     * The home group of a new transaction, which never changes (rule D1). With an idempotency key it is the owner of
-     * the key's slot (D2). Else it is the group led here that has the least to do, so that it needs no hop; else one
-     * whose leader is known; else any.
+     * Selects the home group of a new transaction, which never changes afterwards (rule D1).
+     *
+     * <p>With an idempotency key, this is the owner of the key's slot (D2). Otherwise it is the locally led group with
+     * the fewest open transactions, which avoids forwarding. If this node leads no group, it is a hosted group with a
+     * known leader, or else a random group.
      */
     public int homeOf(@Nullable String key) {
         if (key != null) {

@@ -2,23 +2,23 @@ package io.assent.coordinator.routing;
 
 import org.jspecify.annotations.Nullable;
 
-/** No leader of a group could be reached in time; the same request may be repeated at any node. */
+/** Thrown when the leader of a group could not be reached in time. The request can be retried at any node. */
 public final class NoLeaderException extends RuntimeException {
 
     private final @Nullable String leader;
 
     /**
-     * A group without a leader.
+     * Creates an exception for the given group.
      *
-     * @param group its number
-     * @param leader base URL of the node that is believed to lead, or null
+     * @param group the group number
+     * @param leader the base URL of the presumed leader, or {@code null}
      */
     public NoLeaderException(int group, @Nullable String leader) {
         super("No leader of group " + group + " could be reached from here", null, false, false);
         this.leader = leader;
     }
 
-    /** Base URL of the node that is believed to lead, or null. */
+    /** Returns the base URL of the presumed leader, or {@code null} if none is known. */
     public @Nullable String leader() {
         return leader;
     }

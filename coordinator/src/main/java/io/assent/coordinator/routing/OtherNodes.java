@@ -25,7 +25,7 @@ import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Asks all other nodes at the same time what a caller asked this one: for answers that are made of what each knows. */
+/** Forwards a request to all other nodes in parallel, for responses that combine data from every node. */
 @Component
 public final class OtherNodes implements DisposableBean {
 
@@ -36,13 +36,13 @@ public final class OtherNodes implements DisposableBean {
     private final ExecutorService askers = Executors.newVirtualThreadPerTaskExecutor();
 
     /**
-     * What the other nodes have told, each in the order of the layout.
+     * The results from the other nodes, in the order of the cluster layout.
      *
-     * @param answers by the id of the node
-     * @param missing who gave none, and why
+     * @param answers the responses by node ID
+     * @param missing the nodes that gave no usable response, each with the reason
      */
     public record Told<T>(Map<String, T> answers, List<MissingNodeView> missing) {
-        /** This node's own part, then those of the others. */
+        /** Returns this node's own result followed by those of the other nodes. */
         public List<T> after(T own) {
             return Stream.concat(Stream.of(own), answers.values().stream()).toList();
         }
@@ -54,10 +54,10 @@ public final class OtherNodes implements DisposableBean {
     }
 
     /**
-     * Asks them all; none when the request came from one of them, which asks the others itself.
+     * Queries all other nodes. A forwarded request queries none, because its sender queries them itself.
      *
-     * @param form what they answer with
-     * @param patience how long each has
+     * @param form the type of the response body
+     * @param patience the timeout for each node
      */
     public <T> Told<T> ask(IncomingRequest request, Class<T> form, Duration patience) {
         Map<ClusterLayout.Node, CompletableFuture<T>> asked = new LinkedHashMap<>();
@@ -85,7 +85,7 @@ public final class OtherNodes implements DisposableBean {
             if (!answer.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
                 throw new ResponseStatusException(answer.getStatusCode());
             }
-            // Not the strict mapper of requests: nodes of the next version may tell more.
+            // Avoid the strict request mapper, because a node of a later version may return additional fields.
             return JsonMapper.shared().readValue(answer.getBody(), form);
         } catch (IOException e) {
             throw new CompletionException(e);

@@ -8,7 +8,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.stereotype.Component;
 
 /**
- * The base URL of this node's REST API: the configured one, or, for a node alone, where it turned out to listen.
+ * Provides the base URL of this node's REST API. This is the configured URL or, for a standalone node, the address on
+ * which the server actually listens.
  */
 @Component
 public final class OwnUrl implements ApplicationListener<WebServerInitializedEvent> {
@@ -18,7 +19,7 @@ public final class OwnUrl implements ApplicationListener<WebServerInitializedEve
     private volatile String url;
     private final boolean configured;
 
-    /** The URL by this layout, or one on the address of the server's settings. */
+    /** Takes the URL from the layout, or derives it from the server properties if the layout has none. */
     public OwnUrl(ClusterLayout layout, ServerProperties server) {
         String given = layout.self().url();
         InetAddress address = server.getAddress();
@@ -43,7 +44,7 @@ public final class OwnUrl implements ApplicationListener<WebServerInitializedEve
         }
     }
 
-    /** The URL, without a slash at its end. */
+    /** Returns the URL, without a trailing slash. */
     public String get() {
         return url;
     }

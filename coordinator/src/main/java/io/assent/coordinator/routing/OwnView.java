@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** What this node knows of the cluster without asking anybody. */
+/** Builds a view of the cluster from this node's local state, without contacting other nodes. */
 @Component
 final class OwnView {
 
@@ -67,7 +67,7 @@ final class OwnView {
                         .toList());
     }
 
-    /** The part of an id that names group and incarnation, so that a participant compares texts. */
+    /** Returns the transaction ID prefix for the group and incarnation, which participants can compare as a string. */
     private static @Nullable String incarnation(Log log) {
         LogRecord.Founded founded = log.state().founded();
         return founded == null

@@ -9,14 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error to tell the caller.
+ * An error to report to the caller.
  *
- * @param type what kind it is
  * @param detail what happened and what to do next
- * @param transaction the transaction concerned, or null
- * @param reason why the transaction aborted, or null
- * @param errors the wrong fields; empty when none is
- * @param current the decided transaction, or null
+ * @param transaction the ID of the affected transaction, or {@code null}
+ * @param reason the reason why the transaction aborted, or {@code null}
+ * @param errors the invalid fields, possibly none
+ * @param current the decided transaction, or {@code null}
  */
 public record Problem(
         ProblemType type,
@@ -26,39 +25,39 @@ public record Problem(
         List<ProblemView.FieldError> errors,
         @Nullable TransactionView current) {
 
-    /** A problem of no transaction in particular. */
+    /** Creates a problem that does not refer to a transaction. */
     public static Problem of(ProblemType type, String detail) {
         return new Problem(type, detail, null, null, List.of(), null);
     }
 
-    /** An id whose term's leader knows that it did not issue it. */
+    /** Creates the problem for an ID that the leader of the ID's term knows it never issued. */
     public static Problem neverIssued() {
         return of(
                 ProblemType.NOT_FOUND,
                 "The leader of the id's term never issued it. Use the id exactly as begin gave it.");
     }
 
-    /** The same problem of this transaction. */
+    /** Returns a copy that refers to the given transaction. */
     public Problem about(TransactionId id) {
         return new Problem(type, detail, id.toString(), reason, errors, current);
     }
 
-    /** The same problem with the reason of an abort. */
+    /** Returns a copy with the given abort reason. */
     public Problem because(@Nullable ReasonView why) {
         return new Problem(type, detail, transaction, why, errors, current);
     }
 
-    /** The same problem with wrong fields. */
+    /** Returns a copy with the given field errors. */
     public Problem with(List<ProblemView.FieldError> fields) {
         return new Problem(type, detail, transaction, reason, fields, current);
     }
 
-    /** The same problem with the transaction as it stands. */
+    /** Returns a copy with the current state of the transaction. */
     public Problem with(TransactionView standing) {
         return new Problem(type, detail, transaction, reason, errors, standing);
     }
 
-    /** The form in which it is sent; {@code instance} is the path of the request. */
+    /** Converts this problem to a response body, with the request path as {@code instance}. */
     public ProblemView toView(String instance) {
         return new ProblemView(
                 type.urn(),

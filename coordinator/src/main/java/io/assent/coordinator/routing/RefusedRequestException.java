@@ -5,27 +5,28 @@ import io.assent.protocol.api.ProblemView.FieldError;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Ends a request with a problem; carries no stack trace, because it is an answer and not a fault. */
+/** Rejects a request with a {@link Problem}. Has no stack trace, because it represents a response, not a fault. */
 public final class RefusedRequestException extends RuntimeException {
     private final transient Problem problem;
 
-    /** A refusal. */
     public RefusedRequestException(Problem problem) {
         super(problem.detail(), null, false, false);
         this.problem = problem;
     }
 
-    /** A refusal of no transaction in particular; {@code detail} says what happened and what to do next. */
+    /** Creates a rejection that refers to no transaction. {@code detail} says what happened and what to do next. */
     public static RefusedRequestException of(ProblemType type, String detail) {
         return new RefusedRequestException(Problem.of(type, detail));
     }
 
-    /** A refusal because of a field; {@code message} follows its name, as "must not be negative". */
+    /**
+     * Creates a rejection for an invalid field. {@code message} follows the field name, as in "must not be negative".
+     */
     public static RefusedRequestException ofField(String field, String message) {
         return ofFields(ProblemType.INVALID_REQUEST, List.of(new FieldError(field, message)));
     }
 
-    /** A refusal because of these fields, at least one. */
+    /** Creates a rejection for one or more invalid fields. */
     public static RefusedRequestException ofFields(ProblemType type, List<FieldError> errors) {
         FieldError first = errors.getFirst();
         String others = errors.size() == 1 ? "" : " (and " + (errors.size() - 1) + " more, see errors)";
@@ -34,12 +35,12 @@ public final class RefusedRequestException extends RuntimeException {
                 .with(errors));
     }
 
-    /** A refusal of a transaction's id; {@code why} is a sentence without its full stop. */
+    /** Creates a rejection for a malformed transaction ID. {@code why} is a sentence without the final period. */
     public static RefusedRequestException ofId(@Nullable String why) {
         return of(ProblemType.MALFORMED_ID, why + ". Use the id exactly as begin gave it.");
     }
 
-    /** What the caller is told. */
+    /** Returns the problem to report to the caller. */
     public Problem problem() {
         return problem;
     }

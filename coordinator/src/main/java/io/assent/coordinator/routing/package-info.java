@@ -1,4 +1,4 @@
-/** Nodes, groups and slots: who holds and leads what, and how a request gets to the node that can answer it. */
+/** The placement of groups and slots on nodes, and the routing of each request to a node that can serve it. */
 @NullMarked
 package io.assent.coordinator.routing;
 
