@@ -17,24 +17,24 @@ import org.springframework.boot.web.server.WebServerFactoryCustomizer;
 import org.springframework.stereotype.Component;
 
 /**
- * Refuses new transactions while this node has more requests than it gets done. Taking all would fill the heap with their
- * buffers, and the collector's pauses would cost the node its leadership. Only begin is refused: whatever else comes ends work
- * that holds locks.
+ * Rejects new transactions while this node is overloaded. Accepting every request would fill the heap with request
+ * buffers, and the resulting garbage collection pauses would cost the node its leadership. Only begin requests are
+ * rejected, because all others help to finish work that holds locks.
  *
- * <p>Many requests alone are no overload, since commits that wait for a slow participant take no processor. It is one when
- * they also queue for a thread, or when the places run out: the buffers of all requests may take a quarter of the heap, and
- * a request that finds no place waits for one without buffers.
+ * <p>Many concurrent requests are not an overload by themselves, since a commit that waits for a slow participant uses
+ * no CPU. The node is overloaded when requests also queue for a thread, or when permits run low. The permits limit
+ * request buffers to a quarter of the heap, and a request waits for a permit before it allocates any.
  */
 @Component
 final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWebServerFactory> {
 
-    /** What the server holds for a request in progress. */
+    /** The memory that the server holds for each request in progress. */
     private static final long REQUEST_BYTES = 128 * 1024;
 
-    /** The mean length from which a queue stands; a burst that is worked off stays below it. */
+    /** The mean queue length that indicates a standing queue. A burst that drains stays below it. */
     private static final double STANDING_QUEUE = 16;
 
-    /** The time over which that mean is taken. */
+    /** The time constant of the moving average of the queue length. */
     private static final double MEAN_NANOS = 1e9;
 
     private final int whenBusy;
@@ -46,7 +46,7 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
 
     private final AtomicReference<MeanQueue> queue;
 
-    /** The time that requests waited, over the time that passed, is the mean length of their queue (Little's law). */
+    /** The mean queue length, computed as total waiting time divided by elapsed time (Little's law). */
     private record MeanQueue(double length, long at) {
         MeanQueue after(long waitedNanos, long now) {
             return new MeanQueue(length * Math.exp((at - now) / MEAN_NANOS) + waitedNanos / MEAN_NANOS, now);
@@ -62,7 +62,7 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
         this.whenBusy = whenBusy;
         int all = (int) Math.max(2L * whenBusy, heapBytes / 4 / REQUEST_BYTES);
         this.places = new Semaphore(all, true);
-        this.atAll = all / 4 * 3; // The rest is for commits, probes and operators.
+        this.atAll = all / 4 * 3; // The rest is reserved for commits, probes and operators.
         this.nanos = nanos;
         queue = new AtomicReference<>(new MeanQueue(0, nanos.getAsLong()));
         refused = Counter.builder("assent.admission.refused")
@@ -73,7 +73,10 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
                 .register(meters);
     }
 
-    /** Runs after Boot has set the executor of virtual threads; without these the server's own pool is the bound. */
+    /**
+     * Wraps the virtual thread executor, which Spring Boot has already set. Without virtual threads, the server's own
+     * pool limits concurrency.
+     */
     @Override
     public void customize(ConfigurableTomcatWebServerFactory factory) {
         factory.addProtocolHandlerCustomizers(handler -> {
@@ -84,7 +87,7 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
         });
     }
 
-    /** Runs requests on these threads, and counts each from before it has one. */
+    /** Returns an executor that delegates to the given one and counts each request from the time it is submitted. */
     Executor watching(Executor threads) {
         return request -> {
             long arrived = nanos.getAsLong();
@@ -115,9 +118,9 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
     }
 
     /**
-     * Lets a transaction begin.
+     * Checks that a new transaction may begin.
      *
-     * @throws RefusedRequestException when the node is overloaded
+     * @throws RefusedRequestException if the node is overloaded
      */
     void admit() {
         int requests = inProgress.get();

@@ -19,7 +19,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 
-/** Writes what a group answered, with the headers that every answer about a transaction carries. */
+/** Converts a group's results to HTTP responses, with the headers that all transaction responses carry. */
 @Component
 final class AnswerWriter {
     private static final Problem KEY_TAKEN = Problem.of(
@@ -44,8 +44,8 @@ final class AnswerWriter {
     }
 
     /**
-     * Where the answer comes from. The index is taken after the state was read, so that a reader who asks for it
-     * elsewhere sees at least what was shown here.
+     * Returns the headers that report the leader, term and applied index. Call this after reading the state, so that a
+     * client that passes the index to another node sees at least the state that it saw here.
      */
     HttpHeaders headers(Group group) {
         HttpHeaders headers = new HttpHeaders();
@@ -55,21 +55,22 @@ final class AnswerWriter {
         return headers;
     }
 
-    /** A body that is no problem. */
+    /** Creates a successful response. */
     ResponseEntity<?> ok(HttpStatus status, Object body, Group group) {
         return new ResponseEntity<>(body, headers(group), status);
     }
 
-    /** A problem of a transaction. */
+    /** Creates an error response about a transaction. */
     ResponseEntity<ProblemView> problem(Problem problem, Group group, String path) {
         return ProblemResponses.answer(problem, headers(group), path);
     }
 
     /**
-     * What a leader answered; nothing when the leader changed and the request must be tried again.
+     * Converts a leader's result to a response.
      *
-     * @param id the transaction asked about, or null at begin
-     * @param granted writes the answer that is no refusal
+     * @param id the requested transaction, or {@code null} for a begin request
+     * @param granted creates the response if the request succeeded
+     * @return the response, or empty if the leader changed and the request must be retried
      */
     Optional<ResponseEntity<?>> write(
             LeaderAnswer answer,
@@ -87,7 +88,7 @@ final class AnswerWriter {
         };
     }
 
-    /** The same for an answer without a transaction. */
+    /** Converts a result that contains no transaction. Returns empty if the leader changed. */
     Optional<ResponseEntity<?>> plain(LeaderAnswer.Plain answer, @Nullable TransactionId id, Group group, String path) {
         return Optional.ofNullable(problemOf(answer, id))
                 .map(problem -> problem(id == null ? problem : problem.about(id), group, path));
@@ -186,7 +187,7 @@ final class AnswerWriter {
         };
     }
 
-    /** The answer to who asked for this outcome; 202 means one thing: the outcome is not known yet. */
+    /** Creates the response to a commit or abort request. Status 202 always means that the outcome is not yet known. */
     ResponseEntity<?> outcome(Outcome wanted, Transaction transaction, Group group, String path) {
         if (transaction.outcome() == null || transaction.outcome() == wanted) {
             return ok(

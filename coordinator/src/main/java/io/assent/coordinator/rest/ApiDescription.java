@@ -39,7 +39,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ClassPathResource;
 
-/** Makes {@code /v3/api-docs} of what the controllers show and what {@code api-operations.yaml} says of each route. */
+/** Builds the OpenAPI document at {@code /v3/api-docs} from the controllers and {@code api-operations.yaml}. */
 @Configuration(proxyBeanMethods = false)
 class ApiDescription {
 
@@ -48,11 +48,11 @@ class ApiDescription {
     private static final String EXAMPLE_ID = "0000bigqm7gdregh000000o00002k0000ntnrpim";
     private static final String PROBLEM_SCHEMA = "#/components/schemas/ProblemView";
 
-    /** Problems of the API itself; those of participants are not among them. */
+    /** The problem types of the coordinator API, excluding those of participants. */
     private static final List<ProblemType> PROBLEMS =
             List.copyOf(EnumSet.range(ProblemType.INVALID_REQUEST, ProblemType.NOT_READY));
 
-    /** Answers that no signature of a controller names. */
+    /** The response types that appear in no controller signature. */
     private static final List<Class<?>> ANSWERS = List.of(
             BatchAnswer.class, ConfirmationView.class, EventsView.class, LiveEventView.class, TransactionsView.class);
 
@@ -118,7 +118,7 @@ class ApiDescription {
             parameter.description("id of the transaction, as its begin gave it").example(EXAMPLE_ID);
         }
         if (parameter.getSchema() == null) {
-            parameter.schema(new StringSchema()); // Without any the document is not valid.
+            parameter.schema(new StringSchema()); // OpenAPI requires a schema for every parameter.
         }
         ApiWords.ofParameter(parameter.getName()).ifPresent(words -> {
             components.addSchemas(words.schema(), words.definition());
@@ -126,7 +126,7 @@ class ApiDescription {
         });
     }
 
-    /** A body may be left out where no field is needed. */
+    /** Adds an example to a request body, and marks the body as optional if it has no required field. */
     private static void describe(RequestBody body, String operation, Components components) {
         MediaType json = Objects.requireNonNull(body.getContent().get("application/json"));
         String name = json.getSchema().get$ref().replace(Components.COMPONENTS_SCHEMAS_REF, "");
@@ -143,7 +143,7 @@ class ApiDescription {
         }
     }
 
-    /** Every operation can end with a problem; which ones there are is the same list everywhere. */
+    /** Adds the error responses, which are the same for every operation. */
     private static void addProblems(ApiResponses responses) {
         Map<Integer, String> byStatus = new TreeMap<>();
         PROBLEMS.forEach(

@@ -25,8 +25,9 @@ import org.springframework.core.io.support.PropertiesLoaderUtils;
 import org.springframework.stereotype.Component;
 
 /**
- * Says of the API's records what their Java types do not: which words a text may be, which fields are always there, and a
- * name for nested ones that no other has. Without that, all records called {@code Item} would be described as one.
+ * Adds to the OpenAPI schemas what the Java types of the API records do not express: the enum values of string fields,
+ * the required fields, and unique names for nested records. Without unique names, all records named {@code Item} would
+ * share one schema.
  */
 @Component
 final class ApiSchemas implements ModelConverter {
@@ -35,7 +36,10 @@ final class ApiSchemas implements ModelConverter {
     private static final Set<String> INSTANTS =
             Set.of("deadline", "createdAt", "decidedAt", "completedAt", "since", "at");
 
-    /** What a request must have. Its records take null for everything, so that the answer can name all that is missing. */
+    /**
+     * The required fields of each request. Request records accept {@code null} for every field, so that one response
+     * can list all missing fields.
+     */
     private static final Map<Class<?>, List<String>> NEEDED = Map.of(
             BranchRequest.class, List.of("participant", "endpoint"),
             CommitBranch.class, List.of("participant"),
@@ -48,7 +52,7 @@ final class ApiSchemas implements ModelConverter {
 
     private final Properties texts;
 
-    /** Reads the texts. */
+    /** Loads the field descriptions. */
     ApiSchemas() throws IOException {
         texts = PropertiesLoaderUtils.loadProperties(new ClassPathResource("api-fields.properties"));
     }
@@ -109,14 +113,14 @@ final class ApiSchemas implements ModelConverter {
         return text;
     }
 
-    /** What a search finds has the fields of a transaction. */
+    /** Returns the description of a field. A search result falls back to the descriptions of a transaction's fields. */
     private @Nullable String text(String schema, String field) {
         return texts.getProperty(schema + "." + field, texts.getProperty(schema.replace("Found", "") + "." + field));
     }
 
     /**
-     * Code is generated so that a list that nobody sets is sent as an empty one, unless it may be null. A commit that names
-     * no branches is another thing than one that says that there are none.
+     * Marks an array or object as nullable. Otherwise, generated clients send an unset list as an empty one, and a
+     * commit request that omits {@code branches} differs from one with an empty list.
      */
     private static void mayBeNull(Schema<?> schema) {
         if (schema.getTypes() != null

@@ -18,10 +18,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Fields of the API that are text on the wire and have known words: each such set of words is a type of its own.
+ * A set of enum values for string fields of the API. Each set has its own OpenAPI schema.
  *
- * @param schema name of the type
- * @param fields where it stands: {@code Schema.field}, {@code *.field} for all other schemas, or {@code ?parameter}
+ * @param schema the name of the schema
+ * @param fields where the schema is used: {@code Schema.field}, {@code *.field} for that field in all other schemas, or
+ *     {@code ?parameter} for a query parameter
  */
 record ApiWords(String schema, List<String> words, List<String> fields) {
 
@@ -90,12 +91,12 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
         return Stream.concat(words.stream(), Stream.of(more)).toList();
     }
 
-    /** The words of a field, if it has known ones. */
+    /** Returns the enum values of a field, if it has any. */
     static Optional<ApiWords> ofField(String schema, String field) {
         return Optional.ofNullable(BY_FIELD.get(schema + "." + field)).or(() -> find("*." + field));
     }
 
-    /** The words of a parameter of a query, if it has known ones. */
+    /** Returns the enum values of a query parameter, if it has any. */
     static Optional<ApiWords> ofParameter(String name) {
         return find("?" + name);
     }
@@ -104,18 +105,18 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
         return Optional.ofNullable(BY_FIELD.get(field));
     }
 
-    /** What stands where the words may stand. */
+    /** Returns a {@code $ref} to this schema. */
     Schema<?> reference() {
         return new Schema<>().$ref("#/components/schemas/" + schema);
     }
 
-    /** The type itself. */
+    /** Returns the definition of this schema. */
     Schema<?> definition() {
         JsonSchema all = new JsonSchema();
         all.addType("string");
         words.forEach(all::addEnumItemObject);
         if (schema.equals(PROBLEM_TYPE)) {
-            // The names that generated code gives to URNs otherwise are not fit to be read.
+            // Code generators would otherwise derive unreadable constant names from the URNs.
             all.addExtension("x-enum-varnames", and(names(ProblemType.values()), "BLANK"));
             all.setDescription("What went wrong, for programs; about:blank where the HTTP status says it all.");
         }

@@ -20,8 +20,10 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * {@code POST /v1/batch}: begins, commits and aborts that come up at the same time at one client share a request, which costs
- * more than any of them. Each is answered by its own controller, as soon as it is ready.
+ * Handles {@code POST /v1/batch}, which combines a client's concurrent begin, commit and abort requests, because an
+ * HTTP exchange costs more than any of these operations.
+ *
+ * <p>Each item is handled by its usual controller, and its response is written as soon as it is ready.
  */
 @RestController
 final class BatchController {
@@ -32,7 +34,7 @@ final class BatchController {
     private static final PathContainer COMMIT = PathContainer.parsePath("/v1/transactions/id/commit");
     private static final PathContainer ABORT = PathContainer.parsePath("/v1/transactions/id/abort");
 
-    /** Without it a gateway that collects answers would keep what is ready for what is not. */
+    /** Disables buffering in a gateway, which would hold back finished responses until the rest are ready. */
     private static final String DO_NOT_BUFFER = "X-Accel-Buffering";
 
     private final BeginController begins;
@@ -90,7 +92,10 @@ final class BatchController {
         errors.require(item.begin() != null || item.key() == null, field + ".key", "is for begin only");
     }
 
-    /** The template of that path: an id of any form has the same rule. */
+    /**
+     * Returns the path with which an item is authorized. It has a placeholder ID, since the rule is the same for all
+     * IDs.
+     */
     private static PathContainer route(BatchRequest.Item item) {
         return item.begin() != null ? BEGIN : item.commit() != null ? COMMIT : ABORT;
     }

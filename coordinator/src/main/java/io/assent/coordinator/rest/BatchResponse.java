@@ -27,12 +27,16 @@ import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 
 /**
- * The requests of one batch on their way, and the lines that answer them. The thread of the batch asks all groups that are led
- * here and writes what comes back; only a request that must look for its leader gets a thread of its own.
+ * Executes the items of one batch and streams one response line for each.
+ *
+ * <p>The batch's request thread submits the items for locally led groups and writes all responses. Only an item that
+ * has to be routed to its leader gets a separate thread.
  */
 final class BatchResponse {
 
-    /** How long what is written waits for the next line: a packet costs both sides more than a line. */
+    /**
+     * How long written output waits for another line before it is flushed. A packet costs both sides more than a line.
+     */
     private static final long LINGER_NANOS = Duration.ofMillis(1).toNanos();
 
     private final LeaderRouting routing;
@@ -40,14 +44,16 @@ final class BatchResponse {
     private final Queue<byte[]> lines = new ArrayDeque<>();
     private final List<Asked> asked = new ArrayList<>();
 
-    /** What the thread of the batch has to do, at most one for each request; all that other threads touch. */
+    /**
+     * The tasks for the batch's thread, at most one per item. This is the only mutable state that other threads access.
+     */
     private final BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
 
     private int requests;
 
     private record Part(int place, BatchRequest.Item item, String path) {}
 
-    /** An answer of a leader here, and when the time for it is over, by {@link System#nanoTime}. */
+    /** A pending result from a local leader, with its deadline in terms of {@link System#nanoTime}. */
     private record Asked(CompletableFuture<LeaderAnswer> answer, long end) {}
 
     BatchResponse(LeaderRouting routing, IncomingRequest whole) {
@@ -56,15 +62,16 @@ final class BatchResponse {
     }
 
     /**
-     * Takes the next request.
+     * Adds the next item of the batch.
      *
-     * @param check throws when the request is refused
+     * @param check validates the item, and throws an exception to reject it
      */
     void add(BatchRequest.Item item, Supplier<LeaderCall> check) {
         Part part = new Part(requests++, item, item.path());
         run(part, () -> {
             LeaderCall call = check.get();
-            // Only when all are checked: what reaches the leader together shares its messages and its entry of the log.
+            // Submit only after all items are validated: items that reach the leader together share messages and a log
+            // entry.
             steps.add(() -> run(
                     part,
                     () -> routing.ledHere(call.home())
@@ -72,7 +79,7 @@ final class BatchResponse {
         });
     }
 
-    /** Does a step of one request; if it fails, that is the answer to this request alone. */
+    /** Runs one step of an item. A failure becomes the response to that item and does not affect the others. */
     private void run(Part part, Runnable step) {
         TransactionLogging.begin(part.item().transaction());
         try {
@@ -87,7 +94,7 @@ final class BatchResponse {
     private void ask(Part part, LeaderCall call, Group group) {
         CompletableFuture<LeaderAnswer> answer = call.question().apply(group);
         asked.add(new Asked(answer, System.nanoTime() + call.timeLeft().get().toNanos()));
-        // The group's loop completes it, and must not be the one that makes the response.
+        // The group's event loop completes the future, and must not spend time building the response.
         var unused = answer.whenComplete((known, cancelled) -> steps.add(() -> run(
                 part,
                 () -> call.responder()
@@ -108,7 +115,10 @@ final class BatchResponse {
         steps.add(() -> lines.add(line));
     }
 
-    /** Sends the requests on their way, and writes a line for each. The head leaves early: who has more to send waits for it. */
+    /**
+     * Submits the items and writes a response line for each. The headers are flushed early, because a client waits for
+     * them before it sends its next batch.
+     */
     void writeTo(OutputStream out) throws IOException {
         int answered = 0;
         try {
@@ -131,7 +141,8 @@ final class BatchResponse {
             throw new IOException("Interrupted while requests of a batch were worked on", e);
         } finally {
             if (answered < requests) {
-                // The client is gone. What it asked for goes on, and its places at the leader are freed in time.
+                // The client has disconnected. Its requests continue, and timeouts release their capacity at the
+                // leader.
                 for (Asked one : asked) {
                     var unused = one.answer().orTimeout(one.end() - System.nanoTime(), TimeUnit.NANOSECONDS);
                 }
@@ -139,7 +150,7 @@ final class BatchResponse {
         }
     }
 
-    /** Waits for the next step; a request whose time is over makes one. */
+    /** Waits for the next step. Cancels items that have timed out, which enqueues a step for each. */
     private Runnable awaitStep() throws InterruptedException {
         Runnable step = null;
         while (step == null) {
@@ -157,7 +168,7 @@ final class BatchResponse {
         return step;
     }
 
-    /** The line of an answer; that of another node comes as it was written. */
+    /** Converts a response to a batch line. A response from another node arrives as raw bytes and is parsed first. */
     private static BatchAnswer line(int place, ResponseEntity<?> answer) {
         HttpHeaders headers = answer.getHeaders();
         Object body = answer.getBody();

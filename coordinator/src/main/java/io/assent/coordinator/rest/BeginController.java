@@ -27,7 +27,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code POST /v1/transactions}. */
+/** Handles {@code POST /v1/transactions}, which begins a transaction. */
 @RestController
 final class BeginController {
 
@@ -52,7 +52,7 @@ final class BeginController {
                 .await(routing, IncomingRequest.of(request));
     }
 
-    /** Checks a request to begin; {@code keys} are the values of its header Idempotency-Key. */
+    /** Validates and admits a begin request. {@code keys} are the values of its {@code Idempotency-Key} header. */
     LeaderCall call(@Nullable BeginRequest body, List<String> keys, Caller caller, String path) {
         Group.Begin begin = read(body == null ? new BeginRequest(null, null, null, null, null) : body, keys, caller);
         admission.admit();
@@ -124,7 +124,7 @@ final class BeginController {
         return keys.getFirst();
     }
 
-    /** Of the fields as they were given, each with its length, so that no two requests look the same. */
+    /** Hashes the request fields as sent. Each is prefixed with its length, so that the encoding is unambiguous. */
     private static String digest(BeginRequest body, SortedMap<String, String> labels) {
         StringBuilder text = new StringBuilder();
         append(text, body.protocol());

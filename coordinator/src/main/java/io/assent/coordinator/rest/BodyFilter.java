@@ -15,7 +15,7 @@ import org.springframework.stereotype.Component;
 import org.springframework.web.filter.OncePerRequestFilter;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 
-/** Reads the body of a request into memory, or refuses it when it is too large. After the filter of the secret. */
+/** Buffers the request body in memory, and rejects a body that is too large. Runs after authentication. */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE + 20)
 final class BodyFilter extends OncePerRequestFilter {
@@ -32,7 +32,7 @@ final class BodyFilter extends OncePerRequestFilter {
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         long length = request.getContentLengthLong();
-        // Asking for more than there is would cost each request a buffer of 16 KB.
+        // Read exactly the declared length if there is one. Asking for more allocates a 16 KB buffer per request.
         byte[] body =
                 length > limit ? null : request.getInputStream().readNBytes(length < 0 ? limit + 1 : (int) length);
         if (body == null || body.length > limit) {

@@ -19,7 +19,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code POST /v1/transactions/{id}/branches}. */
+/** Handles {@code POST /v1/transactions/{id}/branches}, which enlists a branch. */
 @RestController
 final class BranchController {
 

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
-/** Checks the branches that a request names, and makes members of them. */
+/** Validates the branches in a request and converts them to transaction members. */
 @Component
 final class BranchReader {
     private static final Logger LOG = LoggerFactory.getLogger(BranchReader.class);
@@ -46,9 +46,9 @@ final class BranchReader {
     }
 
     /**
-     * The member that a request to enlist names.
+     * Returns the member described by an enlist request.
      *
-     * @throws RefusedRequestException when a field is wrong or the body is missing
+     * @throws RefusedRequestException if a field is invalid or the body is missing
      */
     Member read(@Nullable BranchRequest body) {
         if (body == null) {
@@ -74,7 +74,9 @@ final class BranchReader {
         return Objects.requireNonNull(named.toMember());
     }
 
-    /** The members that a request to commit names; null when it leaves that to what is enlisted. */
+    /**
+     * Returns the members listed in a commit request, or {@code null} if the request relies on the enlisted branches.
+     */
     @Nullable
     List<CommitMember> committed(@Nullable List<@Nullable CommitBranch> given, FieldErrors errors) {
         if (given == null) {
@@ -105,7 +107,7 @@ final class BranchReader {
         return members;
     }
 
-    /** Those that a request to abort names. One that is named wrongly is left out, and does not stop the abort. */
+    /** Returns the members listed in an abort request. An invalid entry is skipped and does not prevent the abort. */
     List<CommitMember> aborted(TransactionId id, List<@Nullable CommitBranch> given) {
         FieldErrors leftOut = new FieldErrors();
         List<CommitMember> named = new ArrayList<>();
@@ -122,7 +124,7 @@ final class BranchReader {
         return named;
     }
 
-    /** Who is told of an abort; of what is named, only where it is reached matters. */
+    /** Reads a branch to notify of an abort. Only its participant ID and endpoints are used. */
     private Optional<CommitMember> reachable(@Nullable CommitBranch given, String path, FieldErrors leftOut) {
         if (given == null) {
             return Optional.empty();
@@ -162,7 +164,9 @@ final class BranchReader {
                 counted(errors.constant(branch.vote(), allowed, path + "vote")));
     }
 
-    /** The vote, if it counts here; NO always does, as it can only abort. */
+    /**
+     * Returns the vote, or {@code null} if this node ignores handed-over votes. NO always counts, as it can only abort.
+     */
     private @Nullable Vote counted(@Nullable Vote vote) {
         boolean ignored = votes.handedOver() == VoteProperties.HandedOver.IGNORE && vote != Vote.NO;
         return ignored ? null : vote;

@@ -18,15 +18,16 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /**
- * What one operator has said of a branch, until another one says the same. Kept in the memory of the group's leader: when
- * that changes, two must say it again. Safe for use by several threads.
+ * Tracks two-person resolutions that await confirmation by a second operator. Thread-safe.
+ *
+ * <p>They are kept in the memory of the group's leader, so both operators must resubmit after a leader change.
  */
 @Component
 final class Confirmations {
 
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
-    /** More than operators can have open; beyond it the oldest are forgotten. */
+    /** The limit on pending confirmations, beyond which the oldest is evicted. It is far above normal use. */
     private static final int MOST = 1_000;
 
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
@@ -51,12 +52,18 @@ final class Confirmations {
         return new Subject(transaction, resolution.participant(), resolution.outcome());
     }
 
-    /** The branch is resolved: what was said of it is used up. Until then, the second operator may have to repeat it. */
+    /**
+     * Removes the confirmation once the branch is resolved. It is kept until then so that the second operator can
+     * retry.
+     */
     synchronized void used(TransactionId transaction, Group.Resolution resolution) {
         waiting.remove(subject(transaction, resolution));
     }
 
-    /** What is still missing; nothing when the branch can be resolved. */
+    /**
+     * Returns the pending confirmation, recording it on the first submission, or empty if the branch may be resolved
+     * now.
+     */
     synchronized Optional<ConfirmationView> missingFor(TransactionId transaction, Group.Resolution resolution) {
         if (!needed) {
             return Optional.empty();

@@ -18,7 +18,9 @@ import org.springframework.core.annotation.Order;
 import org.springframework.http.MediaType;
 import org.springframework.stereotype.Component;
 
-/** Lets requests that Tomcat refuses by itself, as one with a malformed path, end in problem details too. */
+/**
+ * Makes Tomcat respond with problem details to requests that it rejects itself, such as those with a malformed path.
+ */
 @Component
 @Order(Ordered.LOWEST_PRECEDENCE)
 final class ContainerErrors implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
@@ -38,7 +40,7 @@ final class ContainerErrors implements WebServerFactoryCustomizer<TomcatServletW
         });
     }
 
-    /** Writes what is left without a body. Tomcat makes it by its name. */
+    /** Writes problem details for an error response that has no body. Tomcat instantiates this class by name. */
     public static final class ProblemValve extends ErrorReportValve {
 
         private static final Logger LOG = LoggerFactory.getLogger(ProblemValve.class);

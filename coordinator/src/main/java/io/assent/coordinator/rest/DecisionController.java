@@ -27,7 +27,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code POST /v1/transactions/{id}/commit} and {@code /abort}. */
+/** Handles {@code POST /v1/transactions/{id}/commit} and {@code POST /v1/transactions/{id}/abort}. */
 @RestController
 final class DecisionController {
 
@@ -61,7 +61,7 @@ final class DecisionController {
         return commitCall(id, body, request.getRequestURI()).await(routing, IncomingRequest.of(request));
     }
 
-    /** Checks a request to commit. */
+    /** Validates a commit request and returns the call to the leader. */
     LeaderCall commitCall(String id, @Nullable CommitRequest request, String path) {
         TransactionId transaction = ids.read(id);
         CommitRequest body = request == null ? new CommitRequest(null, null, null) : request;
@@ -85,7 +85,7 @@ final class DecisionController {
         return abortCall(id, body, request.getRequestURI()).await(routing, IncomingRequest.of(request));
     }
 
-    /** Checks a request to abort. */
+    /** Validates an abort request and returns the call to the leader. */
     LeaderCall abortCall(String id, @Nullable AbortRequest body, String path) {
         TransactionId transaction = ids.read(id);
         AbortReason reason = new AbortReason(AbortReason.Code.INITIATOR, null, body == null ? null : body.message());
@@ -100,7 +100,7 @@ final class DecisionController {
                 group -> group.abort(transaction, reason, named));
     }
 
-    /** A request for an outcome; {@code members} are those that a commit must have, or null. */
+    /** A commit or abort request. {@code members} are the branches that a commit must consist of, or {@code null}. */
     private record Decision(
             TransactionId id, Outcome wanted, @Nullable List<CommitMember> members, String path) {}
 
@@ -117,12 +117,12 @@ final class DecisionController {
                         .flatMap(group -> write(proved(decision, group), decision, group)));
     }
 
-    /** The answer when the time to wait is over. */
+    /** Returns the current state of the transaction, which is the result when the wait times out. */
     private static Optional<LeaderAnswer> asItStands(Decision decision, Group group) {
         return Optional.ofNullable(group.show(decision.id())).map(shown -> new LeaderAnswer.Shown(shown, false));
     }
 
-    /** What this node can prove (rules U1 and U3): a decision stands whether or not there is a leader. */
+    /** Returns the outcome that this node can prove (rules U1 and U3). A decision is final even without a leader. */
     private static Optional<LeaderAnswer> proved(Decision decision, Group group) {
         OutcomeReader.Answer outcome = group.outcome(decision.id());
         return switch (outcome.status()) {

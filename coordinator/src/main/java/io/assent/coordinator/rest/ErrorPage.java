@@ -11,7 +11,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Problem details for errors that did not come to a controller, as those of a filter. */
+/** Renders problem details for errors that occur outside a controller, for example in a filter. */
 @Hidden
 @RestController
 final class ErrorPage implements ErrorController {

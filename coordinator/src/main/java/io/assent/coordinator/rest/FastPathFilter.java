@@ -25,9 +25,11 @@ import org.springframework.web.filter.OncePerRequestFilter;
 import org.springframework.web.filter.ServerHttpObservationFilter;
 
 /**
- * The fast path: what each transaction asks for, begin, commit and abort, alone or in a batch, goes from here straight to the
- * controllers. The way through Spring MVC costs more than what they do. A request with anything unusual about it takes that
- * way, and gets the same answer. After the filters of the secret and of the body.
+ * Dispatches begin, commit, abort and batch requests directly to their controllers, because Spring MVC's dispatch costs
+ * more than these operations do.
+ *
+ * <p>A request with a query string or an unusual content type or {@code Accept} header goes through Spring MVC, with
+ * the same result. This filter runs after authentication and {@link BodyFilter}.
  */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE + 30)
@@ -69,7 +71,7 @@ final class FastPathFilter extends OncePerRequestFilter {
         }
     }
 
-    /** Tells metrics and traces what Spring MVC would have told them. */
+    /** Sets the path pattern for metrics and traces, as Spring MVC would. */
     private static void isFor(String pattern, HttpServletRequest request) {
         ServerHttpObservationFilter.findObservationContext(request)
                 .ifPresent(context -> context.setPathPattern(pattern));
@@ -93,7 +95,7 @@ final class FastPathFilter extends OncePerRequestFilter {
         }
     }
 
-    /** Whether nothing is asked for but what most clients do: JSON here, and JSON back. */
+    /** Returns whether the request is a POST without a query string that sends JSON, or no body, and accepts JSON. */
     private static boolean isUsual(HttpServletRequest request) throws IOException {
         String type = request.getContentType();
         String accepted = request.getHeader(HttpHeaders.ACCEPT);
@@ -104,7 +106,7 @@ final class FastPathFilter extends OncePerRequestFilter {
     }
 
     private static boolean isEmpty(HttpServletRequest request) throws IOException {
-        return request.getInputStream().isFinished(); // In memory: each call reads from the beginning.
+        return request.getInputStream().isFinished(); // The body is buffered, so each call returns a new stream.
     }
 
     private static boolean isJson(String type) {

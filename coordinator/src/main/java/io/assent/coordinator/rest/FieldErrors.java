@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what is wrong with a request, so that the caller is told of all its wrong fields at once. */
+/** Collects the validation errors of a request, so that one response can report all invalid fields. */
 public final class FieldErrors {
 
     private static final int SHOWN = 5;
@@ -20,20 +20,20 @@ public final class FieldErrors {
     private final List<FieldError> errors = new ArrayList<>();
     private ProblemType type = ProblemType.ENDPOINT_NOT_ALLOWED;
 
-    /** Notes a wrong field; the message follows the field's name, as "must not be negative". */
+    /** Records an invalid field. The message follows the field name, as in "must not be negative". */
     public void add(String field, String message) {
         type = ProblemType.INVALID_REQUEST;
         errors.add(new FieldError(field, message));
     }
 
-    /** Notes a wrong field unless the condition holds. */
+    /** Records an invalid field unless the condition holds. */
     public void require(boolean holds, String field, String message) {
         if (!holds) {
             add(field, message);
         }
     }
 
-    /** Notes a text that is longer than allowed. */
+    /** Records an error if the text has more than {@code longest} code points. */
     void requireLength(@Nullable String text, int longest, String field) {
         int length = text == null ? 0 : text.codePointCount(0, text.length());
         if (length > longest) {
@@ -41,7 +41,7 @@ public final class FieldErrors {
         }
     }
 
-    /** Notes a duration that is shorter or longer than allowed. */
+    /** Records an error if the duration is outside the given inclusive range. */
     void requireBetween(Duration duration, Duration shortest, Duration longest, String field) {
         if (duration.compareTo(shortest) < 0 || duration.compareTo(longest) > 0) {
             add(field, "must lie between " + shortest + " and " + longest);
@@ -53,7 +53,7 @@ public final class FieldErrors {
         errors.add(new FieldError(field, message));
     }
 
-    /** Notes a URL that may not be called. */
+    /** Records an error if the URL is malformed or not in the allowlist. */
     void requireAllowed(@Nullable String url, AllowedEndpoints endpoints, String field) {
         if (url == null) {
             return;
@@ -68,9 +68,9 @@ public final class FieldErrors {
     }
 
     /**
-     * Reads an ISO-8601 duration.
+     * Parses an ISO-8601 duration, and records an error if it is malformed.
      *
-     * @return the duration, or {@code fallback} when the text is null or wrong; a wrong one is noted
+     * @return the duration, or {@code fallback} if the text is {@code null} or malformed
      */
     Duration duration(@Nullable String text, Duration fallback, String field) {
         if (text == null) {
@@ -85,9 +85,9 @@ public final class FieldErrors {
     }
 
     /**
-     * Reads the name of a constant.
+     * Parses the name of an enum constant, and records an error if it is not one of the allowed constants.
      *
-     * @return the constant, or null when the text is null or no name of one; the latter is noted
+     * @return the constant, or {@code null} if the text is {@code null} or not allowed
      */
     public <E extends Enum<E>> @Nullable E constant(@Nullable String text, E[] allowed, String field) {
         if (text == null) {
@@ -102,7 +102,7 @@ public final class FieldErrors {
         return null;
     }
 
-    /** Notes all that another one has. */
+    /** Adds all errors of another instance. */
     void addAll(FieldErrors others) {
         errors.addAll(others.errors);
     }
@@ -111,7 +111,7 @@ public final class FieldErrors {
         return errors.isEmpty();
     }
 
-    /** The wrong fields in words, the first ones of many. */
+    /** Returns a summary of the first few errors. */
     @Override
     public String toString() {
         return errors.stream()
@@ -121,9 +121,9 @@ public final class FieldErrors {
     }
 
     /**
-     * Ends the request if anything was noted.
+     * Rejects the request if any error was recorded.
      *
-     * @throws RefusedRequestException when a field is wrong
+     * @throws RefusedRequestException if a field is invalid
      */
     public void throwIfAny() {
         if (!errors.isEmpty()) {

@@ -14,14 +14,14 @@ import java.util.function.Supplier;
 import org.springframework.http.ResponseEntity;
 
 /**
- * A checked request for the leader of a group. Asking and answering are two steps, so that one thread can have all requests
- * of a batch under way.
+ * A validated request for the leader of a group. Submitting it and building the response are separate steps, so that
+ * one thread can keep all items of a batch in flight.
  *
- * @param home the group whose leader is asked
- * @param patience how long the request itself asks to wait
- * @param timeLeft how long an answer is waited for when the leader is asked now
- * @param question hands it to the group, which this node leads
- * @param withoutLeader what this node can tell although there is no leader
+ * @param home the number of the group
+ * @param patience how long the request itself may wait at the leader
+ * @param timeLeft supplies the timeout for an attempt that starts now
+ * @param question submits the request to the group, which this node leads
+ * @param withoutLeader supplies the response that this node can give without a leader, if there is one
  */
 record LeaderCall(
         int home,
@@ -31,19 +31,19 @@ record LeaderCall(
         Responder responder,
         Supplier<Optional<ResponseEntity<?>>> withoutLeader) {
 
-    /** Makes what the caller is told. */
+    /** Converts the leader's result to an HTTP response. */
     @FunctionalInterface
     interface Responder {
 
         /**
-         * The response, or nothing when the leader must be looked for again.
+         * Returns the response, or empty if the request must be routed to the leader again.
          *
-         * @param answer nothing when it did not come in time
+         * @param answer the leader's result, or empty if it timed out
          */
         Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> answer, Group group);
     }
 
-    /** One that only a leader can answer, and that is asked again when no answer comes in this time. */
+    /** Creates a call that only a leader can serve, and that is retried if no result arrives within the timeout. */
     static LeaderCall of(
             int home,
             Duration timeout,
@@ -54,9 +54,9 @@ record LeaderCall(
     }
 
     /**
-     * Brings it to the leader, here or elsewhere, and waits for the answer.
+     * Routes this call to the local or remote leader and waits for the response.
      *
-     * @throws NoLeaderException when none answered in time
+     * @throws NoLeaderException if no leader responded in time and this node cannot respond without one
      */
     ResponseEntity<?> await(LeaderRouting routing, IncomingRequest request) {
         try {

@@ -35,8 +35,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.core.JacksonException;
 
 /**
- * Outcomes of many branches at once, for participants that recover. This node answers what it can prove (rules U1 to
- * U5) and asks the leaders for the rest, once; what nobody proves is PENDING.
+ * Handles {@code POST /v1/outcomes/lookup}, with which recovering participants query the outcomes of many branches.
+ *
+ * <p>This node reports the outcomes that it can prove (rules U1 to U5) and queries the leaders once for the rest. An
+ * outcome that no node proves is reported as {@code PENDING}.
  */
 @RestController
 final class LookupController {
@@ -58,7 +60,7 @@ final class LookupController {
         this.limits = limits;
     }
 
-    /** A branch that was asked about; both texts are as the participant sent them. */
+    /** A queried branch, with both values exactly as the participant sent them. */
     private record Question(String transaction, String branch) {
         LookupAnswer.Item answered(Status outcome) {
             return new LookupAnswer.Item(transaction, branch, outcome.name());
@@ -133,7 +135,7 @@ final class LookupController {
             return Status.PENDING;
         }
         if (ids.isForged(id)) {
-            return Status.ABORTED; // It was never issued, so it never commits.
+            return Status.ABORTED; // The ID was never issued, so it can never commit.
         }
         Status status = group.get().outcome(id).forBranch(branch);
         if (status == Status.PENDING && id.protocol().asksAcceptors()) {
@@ -142,7 +144,10 @@ final class LookupController {
         return status;
     }
 
-    /** What the leader of a group says of exactly these questions; nothing when it is here, unknown or silent. */
+    /**
+     * Queries the leader of a group. Returns empty if the leader is this node, is unknown or does not respond, or if
+     * its response does not match the queried branches exactly.
+     */
     private Optional<LookupAnswer> askLeader(int group, List<Question> questions, IncomingRequest request) {
         List<LookupRequest.@Nullable Item> items = new ArrayList<>();
         questions.forEach(question -> items.add(new LookupRequest.Item(question.transaction(), question.branch())));
@@ -170,7 +175,7 @@ final class LookupController {
         }
     }
 
-    /** One horizon for each incarnation, the highest; the texts sort as the ids do. */
+    /** Returns the highest horizon of each incarnation. The strings sort in the same order as the IDs. */
     private static List<String> highest(SortedSet<String> horizons) {
         SortedMap<String, String> byIncarnation = new TreeMap<>();
         for (String horizon : horizons) {

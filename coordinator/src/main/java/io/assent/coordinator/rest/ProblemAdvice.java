@@ -9,13 +9,13 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.async.AsyncRequestNotUsableException;
 
-/** Has every error of a controller or a filter answered as a problem. */
+/** Converts exceptions from controllers and filters to problem details. */
 @RestControllerAdvice
 final class ProblemAdvice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProblemAdvice.class);
 
-    /** The client has gone; there is nobody to tell. */
+    /** Writes no response, because the client has disconnected. */
     @ExceptionHandler
     void gone(AsyncRequestNotUsableException e) {
         LOG.debug("A client went away before its answer was written", e);

@@ -20,8 +20,8 @@ import org.springframework.web.ErrorResponse;
 import tools.jackson.core.JacksonException;
 
 /**
- * Writes every error as problem details (RFC 9457) whose {@code detail} says what to do next; those that pass with time say
- * when to come back.
+ * Creates error responses as problem details (RFC 9457) whose {@code detail} says what to do next. Transient problem
+ * types also carry a {@code Retry-After} header.
  */
 final class ProblemResponses {
 
@@ -30,15 +30,15 @@ final class ProblemResponses {
     private ProblemResponses() {}
 
     /**
-     * The answer.
+     * Creates the response for a problem.
      *
-     * @param headers further headers; changed
-     * @param instance path of the request
+     * @param headers additional headers; modified by this method
+     * @param instance the request path
      */
     static ResponseEntity<ProblemView> answer(Problem problem, HttpHeaders headers, String instance) {
         int status = problem.type().status();
         if (status == HttpStatus.TOO_MANY_REQUESTS.value() || status == HttpStatus.SERVICE_UNAVAILABLE.value()) {
-            // About a second, spread so that refused callers do not come back at once.
+            // Add jitter, so that rejected callers do not all retry at the same time.
             headers.set(HttpHeaders.RETRY_AFTER, ThreadLocalRandom.current().nextBoolean() ? "1" : "2");
         }
         headers.setContentType(MediaType.APPLICATION_PROBLEM_JSON);
@@ -46,10 +46,10 @@ final class ProblemResponses {
     }
 
     /**
-     * The answer to a request that ended with this exception.
+     * Creates the response to a request that failed with an exception.
      *
-     * @param method of the request
-     * @param path of the request
+     * @param method the request method
+     * @param path the request path
      */
     static ResponseEntity<ProblemView> of(Exception failure, String method, String path) {
         return switch (failure) {
@@ -82,10 +82,11 @@ final class ProblemResponses {
     }
 
     /**
-     * The answer when there is no type of ours, and the status alone tells (RFC 9457 section 4.2.1).
+     * Creates a response of type {@code about:blank}, for errors that the status alone describes (RFC 9457 section
+     * 4.2.1).
      *
-     * @param headers further headers, copied
-     * @param instance path of the request
+     * @param headers additional headers, which are copied
+     * @param instance the request path
      */
     static ResponseEntity<ProblemView> blank(int status, HttpHeaders headers, String instance) {
         HttpHeaders all = new HttpHeaders();
@@ -94,7 +95,7 @@ final class ProblemResponses {
         return ResponseEntity.status(status).headers(all).body(view(status, instance));
     }
 
-    /** A problem without a type of ours. */
+    /** Creates a response body of type {@code about:blank}. */
     static ProblemView view(int status, @Nullable String instance) {
         HttpStatus known = HttpStatus.resolve(status);
         String title = known == null ? "Error" : known.getReasonPhrase();

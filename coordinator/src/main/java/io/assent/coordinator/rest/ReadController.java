@@ -28,13 +28,15 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * {@code GET /v1/transactions/{id}} (section 6 of the rules). An outcome is a fact and is answered by any replica at
- * once; what can still change is answered by the level that was asked for.
+ * Handles {@code GET /v1/transactions/{id}} (section 6 of the rules).
+ *
+ * <p>An outcome is final, so any replica that knows it can return it. State that can still change is read at the
+ * requested consistency level.
  */
 @RestController
 final class ReadController {
 
-    /** For what only adds to a fact that is known already. */
+    /** The timeout for querying the leader for details that the response can do without. */
     private static final Duration SHORT = Duration.ofSeconds(1);
 
     private final TransactionIds ids;
@@ -59,7 +61,7 @@ final class ReadController {
         this.answers = answers;
     }
 
-    /** A read at this node. */
+    /** A read of a group that this node hosts. */
     private record Read(TransactionId id, ReadTerms terms, Group group, IncomingRequest request, String path) {}
 
     @GetMapping("/v1/transactions/{id}")
@@ -80,13 +82,13 @@ final class ReadController {
     }
 
     /**
-     * The answer that cannot change any more, if this node can prove one.
+     * Returns the response for a final result, if this node can prove one.
      *
-     * @param complete whether to ask the leader for what this node does not know of a fact
+     * @param complete whether to query the leader for details of the outcome that this node lacks
      */
     private Optional<ResponseEntity<?>> fact(Read read, boolean complete) {
         if (read.group().state().founded() == null) {
-            return Optional.empty(); // An empty replica knows nothing, not even which incarnation is ours.
+            return Optional.empty(); // An empty replica does not even know the group's incarnation.
         }
         OutcomeReader.Answer outcome = read.group().outcome(read.id());
         return switch (outcome.status()) {
@@ -102,13 +104,13 @@ final class ReadController {
         };
     }
 
-    /** Whether the leader may know more: which branches have acknowledged by now, or why it aborted. */
+    /** Returns whether the leader may know more: which branches have acknowledged, or why the transaction aborted. */
     private static boolean isIncomplete(Transaction transaction) {
         return transaction.state() == Transaction.State.COMMITTING
                 || (transaction.outcome() == Outcome.ABORTED && transaction.reason() == null);
     }
 
-    /** What another node says that leads, and knows more than this one; nothing where any age will do. */
+    /** Returns the response of a remote leader, or empty if there is none or the consistency level is {@code LOCAL}. */
     private Optional<ResponseEntity<?>> toldByLeader(Read read) {
         if (read.terms().level() == ReadTerms.Level.LOCAL || read.group().isLedHere()) {
             return Optional.empty();
@@ -127,7 +129,10 @@ final class ReadController {
                         read.id().group(), read.request(), Duration.ZERO, group -> linearizable(read, group));
     }
 
-    /** Whether this replica may answer a bounded read; a leader asks the others, as it may have been deposed. */
+    /**
+     * Returns whether this replica may serve a bounded read locally. A leader may have been deposed, so it confirms its
+     * leadership with the other replicas instead.
+     */
     private boolean isFresh(Read read, ReadTerms.Level level) {
         return level == ReadTerms.Level.BOUNDED
                 && !read.group().isLedHere()
@@ -145,8 +150,8 @@ final class ReadController {
     }
 
     /**
-     * Has it found out what became of a transaction of acceptors that an earlier leader left, and waits for that (Q4): the
-     * log alone proves nothing of it. Nobody who only wants what is known starts a ballot.
+     * Triggers recovery of a PAXOS_COMMIT transaction that an earlier leader left undecided, and waits for the result
+     * (Q4). The log alone does not prove its outcome. Only a linearizable read starts a ballot.
      */
     private void settle(Read read) {
         TransactionId id = read.id();
@@ -161,7 +166,7 @@ final class ReadController {
         }
     }
 
-    /** What is applied here, once it reflects the index that was asked for. */
+    /** Responds from the locally applied state, after waiting for it to reach the requested index. */
     private ResponseEntity<?> asApplied(Read read) {
         if (wait.holds(() -> read.group().appliedIndex() >= read.terms().minIndex())) {
             return fact(read, false).orElseGet(() -> open(read));
@@ -189,7 +194,7 @@ final class ReadController {
         return ResponseEntity.status(status).headers(headers).body(view);
     }
 
-    /** How old the answer may be, or null when this replica has not heard of a leader. */
+    /** Returns the maximum age of the response, or {@code null} if this replica has not heard from a leader. */
     private static @Nullable Duration staleness(Group group, ReadTerms.Level level) {
         boolean asked = level == ReadTerms.Level.BOUNDED && group.isLedHere();
         if (level == ReadTerms.Level.LINEARIZABLE || asked) {

@@ -7,32 +7,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a read wants to be answered.
+ * The consistency requirements of a read.
  *
- * @param level how new the answer must be
- * @param minIndex the log index that the answer must at least reflect, 0 for any
+ * @param level the consistency level
+ * @param minIndex the minimum log index that the response must reflect, or 0 for any
  */
 record ReadTerms(Level level, long minIndex) {
 
-    /** How new an answer must be; a fact that cannot change satisfies each of them. */
+    /** A consistency level. A final outcome satisfies every level. */
     enum Level {
-        /** True at some instant between the call and its answer. */
+        /** The response was current at some instant between the request and the response. */
         LINEARIZABLE,
-        /** At most a configured time old. */
+        /** The response is no older than a configured bound. */
         BOUNDED,
-        /** Of any age. */
+        /** The response may be arbitrarily stale. */
         LOCAL;
 
-        /** Its name in a request and on an answer. */
+        /** Returns the name used in requests and responses. */
         String wireName() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
     /**
-     * Reads the parameters of a request.
+     * Parses the query parameters of a read.
      *
-     * @throws RefusedRequestException when one is wrong
+     * @throws RefusedRequestException if a parameter is invalid
      */
     static ReadTerms of(@Nullable String consistency, @Nullable String minIndex) {
         FieldErrors errors = new FieldErrors();

@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code POST /v1/transactions/{id}/resolution}: an operator ends what is stuck. */
+/** Handles {@code POST /v1/transactions/{id}/resolution}, with which an operator resolves a stuck branch. */
 @RestController
 final class ResolutionController {
 
@@ -85,7 +85,7 @@ final class ResolutionController {
         return new Group.Resolution(branch, Objects.requireNonNull(outcome), by, reason, caller.description());
     }
 
-    /** Who has a name of his own acts in it, and in no other. */
+    /** Returns the operator to record. A named caller can act only under its own name; any other must state one. */
     private String operator(@Nullable String by, Caller caller, FieldErrors errors) {
         String name = caller.name();
         if (name == null) {

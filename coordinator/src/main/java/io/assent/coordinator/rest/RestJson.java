@@ -23,18 +23,19 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.type.LogicalType;
 
 /**
- * JSON of the REST API, and of nothing else: a request with a field too many, a field twice or a field of another type
- * is refused, because a client that means something this version does not know must not be half obeyed. Messages of
- * participants are read leniently elsewhere.
+ * Configures strict JSON mapping for the REST API only. Messages from participants are parsed leniently elsewhere.
+ *
+ * <p>A request with an unknown, duplicate or mistyped field is rejected, so that a request that uses a feature of a
+ * later version is never executed in part.
  */
 @Configuration(proxyBeanMethods = false)
 class RestJson {
 
-    /** For members that the document marks with a question mark: absent instead of null. */
+    /** A mix-in for types whose optional fields are omitted rather than written as {@code null}. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     private interface AbsentWhenNull {}
 
-    /** The strict mapper; not a bean, so that nothing else picks it up. */
+    /** The strict mapper. It is not a bean, so that it is not injected anywhere else. */
     static final JsonMapper STRICT = strictMapper();
 
     private static JsonMapper strictMapper() {

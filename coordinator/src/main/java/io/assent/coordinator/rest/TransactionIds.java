@@ -12,7 +12,7 @@ import io.assent.protocol.state.GroupState;
 import java.util.Optional;
 import org.springframework.stereotype.Component;
 
-/** Tells ids of this cluster from others, before anybody spends a look at the log on them. */
+/** Parses transaction IDs and checks that they belong to this cluster before any lookup in the log. */
 @Component
 public final class TransactionIds {
 
@@ -25,9 +25,10 @@ public final class TransactionIds {
     }
 
     /**
-     * The id that a path names.
+     * Parses and validates the transaction ID of a request.
      *
-     * @throws RefusedRequestException when it is malformed, forged, or of a group that this cluster does not have
+     * @throws RefusedRequestException if the ID is malformed or forged, or names a group that this cluster does not
+     *     have
      */
     public TransactionId read(String text) {
         TransactionId id;
@@ -49,12 +50,12 @@ public final class TransactionIds {
         return id;
     }
 
-    /** Whether the cluster has the id's home group. */
+    /** Returns whether this cluster has the ID's home group. */
     boolean isOfThisCluster(TransactionId id) {
         return layout.group(id.group()).isPresent();
     }
 
-    /** Whether the id names an incarnation that a group held here has or had, and was not issued by it. */
+    /** Returns whether the ID claims a current or past incarnation of a hosted group that did not issue it. */
     boolean isForged(TransactionId id) {
         Optional<GroupState> state = groups.group(id.group()).map(group -> group.state());
         IncarnationKey key = state.isEmpty() ? null : state.get().keyOf(id);

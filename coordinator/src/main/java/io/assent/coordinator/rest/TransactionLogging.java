@@ -12,7 +12,7 @@ import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
-/** Puts the id of the transaction that a request is about into the context of the log lines that it causes. */
+/** Adds the ID of the requested transaction to the logging context (MDC) for the duration of a request. */
 @Component
 final class TransactionLogging implements HandlerInterceptor, WebMvcConfigurer {
 
@@ -32,14 +32,14 @@ final class TransactionLogging implements HandlerInterceptor, WebMvcConfigurer {
         return true;
     }
 
-    /** From now on the lines of this thread are about this transaction, if that is an id. */
+    /** Adds the ID to the current thread's logging context if it has the form of a transaction ID. */
     static void begin(@Nullable String id) {
         if (id != null && TransactionId.looksLikeOne(id)) {
             MDC.put(TRANSACTION, id);
         }
     }
 
-    /** They are about none any more. */
+    /** Removes the ID from the current thread's logging context. */
     static void end() {
         MDC.remove(TRANSACTION);
     }

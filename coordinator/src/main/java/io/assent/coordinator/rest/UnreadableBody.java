@@ -10,12 +10,12 @@ import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
 
-/** Says which part of a body could not be read, in the words of the document rather than those of the parser. */
+/** Describes why a request body could not be parsed, in terms of the API's fields rather than the parser's types. */
 final class UnreadableBody {
 
     private UnreadableBody() {}
 
-    /** The problem, from what the parser says; null when it was not the parser. */
+    /** Returns the problem for a parser exception, or a generic one for any other cause, including {@code null}. */
     static Problem explain(@Nullable Throwable cause) {
         if (cause instanceof UnrecognizedPropertyException unknown) {
             return ofField(path(unknown), "is not a field of this request");

@@ -17,10 +17,10 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the forms of the API from what the runtime shows. */
+/** Converts the runtime's transaction model to the response types of the API. */
 public final class Views {
 
-    /** Only in the answer to a read, while the asked node cannot tell. */
+    /** The state that a read reports while the queried node cannot determine the actual state. */
     private static final String PENDING = "PENDING";
 
     private static final DateTimeFormatter INSTANT =
@@ -28,7 +28,7 @@ public final class Views {
 
     private Views() {}
 
-    /** A transaction as everybody is shown it. */
+    /** Returns the API representation of a transaction. */
     public static TransactionView of(Transaction transaction) {
         TransactionId id = transaction.id();
         Transaction.Description description = transaction.description();
@@ -56,7 +56,7 @@ public final class Views {
                 instant(transaction.completedAt()));
     }
 
-    /** The JSON of one of these forms, for an answer that no converter writes. */
+    /** Serializes a view to JSON, for responses that bypass the message converters. */
     public static String json(Object view) {
         return RestJson.STRICT.writeValueAsString(view);
     }
@@ -72,7 +72,7 @@ public final class Views {
                 branch.lastError());
     }
 
-    /** What happened while this node led. */
+    /** Returns the API representation of an event that the given node recorded as the leader. */
     public static EventView of(Timeline.Event event, String node) {
         String at = INSTANT.format(Instant.ofEpochMilli(event.at()));
         return new EventView(at, node, event.type().name(), event.branch(), event.detail());
@@ -82,7 +82,7 @@ public final class Views {
         return reason == null ? null : new ReasonView(reason.code().name(), reason.branch(), reason.message());
     }
 
-    /** What can be said of a transaction of which this node knows the id only. */
+    /** Returns the view of a transaction of which this node knows only the ID. */
     static TransactionView pending(TransactionId id) {
         return new TransactionView(
                 id.toString(),
@@ -103,7 +103,7 @@ public final class Views {
                 null);
     }
 
-    /** The text form of milliseconds since 1970, or null for 0, which means that the time is not known. */
+    /** Formats epoch milliseconds as an ISO-8601 instant. Returns {@code null} for 0, which means unknown. */
     public static @Nullable String instant(long millis) {
         return millis == 0 ? null : INSTANT.format(Instant.ofEpochMilli(millis));
     }

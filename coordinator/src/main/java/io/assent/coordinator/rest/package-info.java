@@ -1,4 +1,4 @@
-/** The REST API of transactions: requests checked, outcomes looked up, answers and problem details written. */
+/** The REST API for transactions: request validation, outcome lookups, responses and problem details. */
 @NullMarked
 package io.assent.coordinator.rest;
 
