@@ -17,13 +17,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one lane, the newest of each branch: those that wait to be sent, first come, first served; those that
- * rest because they were delivered and not answered; and those that are under way. Not thread-safe: its lane's lock
- * guards it.
+ * The message queue of one {@link Lane}, holding only the latest message for each branch.
+ *
+ * <p>A message is <em>ready</em> (waiting to be sent, in FIFO order), <em>resting</em> (backing off after it was
+ * delivered but not answered) or in flight.
+ *
+ * <p>Not thread-safe. Guarded by the lock of its lane.
  */
 final class Backlog {
 
-    /** By then every delay has reached its maximum. */
+    /** The backoff step by which every delay has reached its maximum. */
     private static final int LAST_STEP = 64;
 
     private final int capacity;
@@ -36,10 +39,10 @@ final class Backlog {
     private int prepares;
     private long taken;
 
-    /** The identity by which messages replace each other and replies are matched. */
+    /** Identifies a branch. A newer message replaces one with the same key, and replies are matched by it. */
     record BranchKey(TransactionId transaction, String branch) {}
 
-    /** One message of the backlog. */
+    /** A queued message and its delivery state. */
     static final class Pending {
         private final Outbound outbound;
         private final Listener listener;
@@ -75,22 +78,22 @@ final class Backlog {
             return new BranchKey(message().transaction(), message().branch());
         }
 
-        /** Whether its listener does not want to hear of it any more. */
+        /** Returns whether the listener has withdrawn this message and must not be notified about it. */
         boolean isWithdrawn() {
             return withdrawn;
         }
 
-        /** How many times it was sent. */
+        /** Returns the number of send attempts. */
         int tries() {
             return tries;
         }
 
-        /** How many times it was delivered without a reply. */
+        /** Returns how often this message was delivered without being answered. */
         int unanswered() {
             return unanswered;
         }
 
-        /** Where it may go when its endpoint refuses connections, or null. */
+        /** Returns the URL to use when the endpoint refuses connections, or {@code null} if this message has none. */
         @Nullable
         String fallback() {
             return switch (message()) {
@@ -110,7 +113,7 @@ final class Backlog {
         rests = IntervalFunction.ofExponentialBackoff(settings.resendDelay(), 2, settings.resendMaxDelay());
     }
 
-    /** How many messages wait or rest. */
+    /** Returns the number of ready and resting messages. */
     int waiting() {
         return ready.size() + resting.size();
     }
@@ -119,7 +122,7 @@ final class Backlog {
         return waiting() <= capacity / 2;
     }
 
-    /** Whether there is nothing, under way neither. */
+    /** Returns whether there are no messages, including messages in flight. */
     boolean isEmpty() {
         return newest.isEmpty();
     }
@@ -128,31 +131,31 @@ final class Backlog {
         return !ready.isEmpty();
     }
 
-    /** The messages that wait to be sent, oldest first. */
+    /** Returns the ready messages, oldest first. */
     Iterable<Pending> ready() {
         return ready;
     }
 
-    /** Whether one of the waiting messages is a PREPARE. */
+    /** Returns whether a ready or resting message is a PREPARE. */
     boolean hasPrepare() {
         return prepares > 0;
     }
 
-    /** Whether all messages are ABORTs, without which participants get along. */
+    /** Returns whether all messages are ABORTs, which participants can do without. */
     boolean hasOnlyAborts() {
         return newest.values().stream().allMatch(pending -> pending.message() instanceof Message.Abort);
     }
 
-    /** When the next message has rested enough, or null when none rests. */
+    /** Returns the time at which the next resting message becomes ready, or {@code null} if none is resting. */
     @Nullable
     Long nextAwakening() {
         return resting.isEmpty() ? null : resting.first().restsUntil;
     }
 
     /**
-     * Takes a message in; it replaces an older one of its branch. The same message again changes nothing.
+     * Adds a message, replacing any older message for its branch. Offering the same message again has no effect.
      *
-     * @return false when there is no room
+     * @return {@code false} if the backlog is full
      */
     boolean offer(Outbound outbound, Listener listener, long now) {
         Message message = outbound.message();
@@ -172,7 +175,7 @@ final class Backlog {
         return true;
     }
 
-    /** Lets those wait again that have rested enough. */
+    /** Moves resting messages whose backoff has elapsed to the ready queue. */
     void awaken(long now) {
         while (!resting.isEmpty() && resting.first().restsUntil <= now) {
             ready.add(resting.pollFirst());
@@ -180,12 +183,12 @@ final class Backlog {
     }
 
     /**
-     * Takes messages for one request, the oldest first. What has become pointless is dropped on the way: a PREPARE past
-     * its deadline, an ABORT that was tried for long enough.
+     * Removes ready messages for one request, oldest first. Obsolete messages are dropped along the way: a PREPARE past
+     * its deadline, and an ABORT that has been attempted and has outlived its lifetime.
      *
-     * @param count at most so many
-     * @param size at most so many bytes, but at least one message
-     * @param wanted which messages
+     * @param count the maximum number of messages
+     * @param size the maximum size in bytes, which the first message may exceed
+     * @param wanted selects the messages to take
      */
     List<Pending> take(int count, long size, Predicate<Pending> wanted, long now) {
         List<Pending> load = new ArrayList<>();
@@ -224,12 +227,12 @@ final class Backlog {
         };
     }
 
-    /** A message that was under way has its answer. */
+    /** Removes an in-flight message that has been answered. */
     void answered(Pending pending) {
         newest.remove(pending.branch(), pending);
     }
 
-    /** A message that was under way was delivered and not answered: it rests, the longer the more often it happens. */
+    /** Schedules a resend, with exponential backoff, of an in-flight message that was delivered but not answered. */
     void unanswered(Pending pending, long now) {
         pending.unanswered++;
         if (isNewest(pending)) {
@@ -239,7 +242,7 @@ final class Backlog {
         }
     }
 
-    /** A message that was under way did not arrive: it waits again, behind the others. */
+    /** Returns an in-flight message whose request failed to the end of the ready queue. */
     void undelivered(Pending pending) {
         if (isNewest(pending)) {
             enqueue(pending);
@@ -250,7 +253,7 @@ final class Backlog {
         return newest.get(pending.branch()) == pending;
     }
 
-    /** Takes away what a listener has given. */
+    /** Removes all messages of the given listener. */
     void withdraw(Listener listener) {
         newest.values().removeIf(pending -> {
             boolean its = pending.listener == listener;
@@ -262,7 +265,7 @@ final class Backlog {
         });
     }
 
-    /** Takes away what a listener has given for one branch; if it is under way, it does not come back. */
+    /** Removes the listener's message for one branch. If it is in flight, it is not retried. */
     void withdraw(BranchKey branch, Listener listener) {
         Pending pending = newest.get(branch);
         if (pending != null && pending.listener == listener) {
@@ -271,7 +274,7 @@ final class Backlog {
         }
     }
 
-    /** A message that is under way, and perhaps replaced, was given by that listener. */
+    /** Marks an in-flight message as withdrawn if it belongs to the listener, even if a newer one has replaced it. */
     static void withdraw(Pending pending, Listener listener) {
         pending.withdrawn |= pending.listener == listener;
     }

@@ -16,18 +16,18 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The JSON of requests to participants and of their answers. */
+/** Encodes requests to participants as JSON and decodes their responses. */
 final class BatchCodec {
 
-    /** What the frame of a request and its horizons need at most, in bytes. */
+    /** The maximum size in bytes of a request's envelope, including its horizons. */
     static final int FRAME_BYTES = 16 * 1024;
 
     private static final int MAX_HORIZONS = 256;
 
-    /** Field names, punctuation, the id, enumerations and numbers of a message; more than any message needs. */
+    /** An upper bound in bytes for the field names, punctuation, ID, enum values and numbers of a message. */
     private static final int MESSAGE_BYTES = 384;
 
-    /** Field names and punctuation of a member. */
+    /** An upper bound in bytes for the field names and punctuation of a member. */
     private static final int MEMBER_BYTES = 40;
 
     private final JsonMapper json = JsonMapper.builder()
@@ -35,10 +35,10 @@ final class BatchCodec {
             .build();
 
     /**
-     * The body of a request.
+     * Encodes the body of a request.
      *
-     * @param horizons may be empty; more than fit are left out
-     * @param now milliseconds of the clock that gave the deadlines
+     * @param horizons the horizons to include, possibly none; those beyond the limit are omitted
+     * @param now the current time in milliseconds, by the clock that set the deadlines
      */
     byte[] encode(List<Message> messages, List<String> horizons, long now) {
         List<MessageForm> forms =
@@ -48,9 +48,9 @@ final class BatchCodec {
     }
 
     /**
-     * The replies of an answer. A reply that cannot be read, or is of an unknown type, is left out (rule P5).
+     * Decodes the replies in a response. A reply that is malformed or of an unknown type is skipped (rule P5).
      *
-     * @throws JacksonException when the whole cannot be read
+     * @throws JacksonException if the response as a whole is malformed
      */
     List<Reply> decode(byte[] body) {
         List<ReplyForm> forms;
@@ -68,7 +68,7 @@ final class BatchCodec {
                         .toList();
     }
 
-    /** A reply of a newer version may have fields of another shape; it must not take the others with it. */
+    /** Parses each reply separately, so that one in the format of a later version does not invalidate the others. */
     private List<ReplyForm> readOneByOne(byte[] body) {
         JsonNode replies = json.readTree(body).required("replies");
         return replies.valueStream()
@@ -85,7 +85,7 @@ final class BatchCodec {
         }
     }
 
-    /** An upper bound of the length of a message in JSON, in bytes. */
+    /** Returns an upper bound for the size of a message in JSON, in bytes. */
     static int lengthOf(Message message) {
         return switch (message) {
             case Message.Prepare m -> lengthOf(m.branch(), m.token(), m.members());

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow.Subscription;
 import org.jspecify.annotations.Nullable;
 
-/** Reads an answer into memory, up to a limit: past it the connection is closed and the answer fails. */
+/** Reads a response body into memory up to a size limit. A larger response fails, and its connection is closed. */
 public final class BoundedBody implements BodySubscriber<byte[]> {
 
     private final BodySubscriber<byte[]> target = BodySubscribers.ofByteArray();
@@ -18,7 +18,7 @@ public final class BoundedBody implements BodySubscriber<byte[]> {
     private boolean over;
     private @Nullable Subscription subscription;
 
-    /** The answer was larger than allowed. */
+    /** Signals that a response exceeded the size limit. */
     public static final class TooLongException extends IOException {
         TooLongException(long limit) {
             super("The answer has more than " + limit + " bytes");
@@ -26,9 +26,9 @@ public final class BoundedBody implements BodySubscriber<byte[]> {
     }
 
     /**
-     * A body that is read up to a limit.
+     * Creates a subscriber with the given size limit.
      *
-     * @param limit in bytes
+     * @param limit the maximum size of the body in bytes
      */
     public BoundedBody(long limit) {
         this.limit = limit;

@@ -14,15 +14,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The circuits to endpoints, one for each URL in use: a bulkhead and a circuit breaker, named by the URL in their
- * registries, where metrics find them. Two lanes share a circuit when one has the other's endpoint as its fallback.
+ * Manages one circuit, consisting of a bulkhead and a circuit breaker, for each endpoint URL in use. Both are
+ * registered under the URL, which exposes them to metrics.
+ *
+ * <p>Two lanes share a circuit if the endpoint of one is the fallback of the other.
  */
 final class CircuitBreakers {
 
-    /** How long a breaker stays open: not longer than a PREPARE may have to wait for the next try. */
+    /** How long a breaker stays open. Must not exceed the maximum retry delay of a PREPARE. */
     private static final Duration OPEN = Duration.ofSeconds(1);
 
-    /** When to ask again for a permit that another lane holds; an own one is known when it comes back. */
+    /** The polling interval for a permit that another lane holds. A lane notices at once when it releases its own. */
     private static final long ASK_AGAIN_MILLIS = 20;
 
     private final BulkheadRegistry bulkheads;
@@ -47,7 +49,7 @@ final class CircuitBreakers {
                 .build();
     }
 
-    /** The circuit of an endpoint; every user gives it back with {@link #release}. */
+    /** Returns the circuit of an endpoint. Each call must be matched by a call to {@link #release}. */
     synchronized Circuit acquire(String endpoint) {
         Circuit circuit = circuits.computeIfAbsent(
                 endpoint,
@@ -56,7 +58,7 @@ final class CircuitBreakers {
         return circuit;
     }
 
-    /** Gives a circuit back; with its last user it leaves the registries, and its metrics end. */
+    /** Releases a circuit. After the last release, it is removed from the registries together with its metrics. */
     synchronized void release(Circuit circuit) {
         circuit.users--;
         if (circuit.users == 0) {
@@ -66,7 +68,7 @@ final class CircuitBreakers {
         }
     }
 
-    /** The way to one endpoint. Safe for use by several threads. */
+    /** The bulkhead and circuit breaker of one endpoint. Thread-safe. */
     static final class Circuit {
         private final String name;
         private final Bulkhead bulkhead;
@@ -80,10 +82,10 @@ final class CircuitBreakers {
         }
 
         /**
-         * Asks to send a request.
+         * Requests permission to send one request.
          *
-         * @return 0 when it may be sent, and {@link #leave} or {@link #cancel} must follow; else after how many
-         *     milliseconds it makes sense to ask again
+         * @return 0 if permission is granted, in which case {@link #leave} or {@link #cancel} must follow; otherwise
+         *     the number of milliseconds to wait before trying again
          */
         long enter() {
             if (!bulkhead.tryAcquirePermission()) {
@@ -96,7 +98,7 @@ final class CircuitBreakers {
             return breaker.getState() == CircuitBreaker.State.OPEN ? OPEN.toMillis() : ASK_AGAIN_MILLIS;
         }
 
-        /** Whether requests are let through. */
+        /** Returns the state of the circuit breaker. */
         Endpoints.Breaker state() {
             return switch (breaker.getState()) {
                 case OPEN, FORCED_OPEN -> Endpoints.Breaker.OPEN;
@@ -105,13 +107,13 @@ final class CircuitBreakers {
             };
         }
 
-        /** Tells that the request is over. */
+        /** Releases the permission and records the result of the request. */
         void leave(DeliveryResult answer, long millis) {
             bulkhead.onComplete();
             breaker.onResult(millis, TimeUnit.MILLISECONDS, answer);
         }
 
-        /** Tells that nothing was learned about the endpoint. */
+        /** Releases the permission without recording a result. */
         void cancel() {
             bulkhead.releasePermission();
             breaker.releasePermission();

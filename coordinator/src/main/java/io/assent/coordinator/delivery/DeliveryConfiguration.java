@@ -20,13 +20,13 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Makes the delivery of this node; whom it may call and which horizons it tells are beans of others. */
+/** Configures message delivery to participants. The endpoint allowlist and the horizons are defined elsewhere. */
 @Configuration(proxyBeanMethods = false)
 class DeliveryConfiguration {
 
     /**
-     * Tasks that a lane can have queued: one of its own and, for each of its requests, a few of the HTTP client. A queue
-     * of so many for every lane does not fill up; if it did, whoever brings a task would run it.
+     * The executor queue capacity for each lane, which queues one task of its own and a few HTTP client tasks per
+     * request. The queue should therefore never fill up. If it does, the submitting thread runs the task.
      */
     private static final int TASKS_PER_LANE = 64;
 
@@ -45,7 +45,9 @@ class DeliveryConfiguration {
         return new CircuitBreakers(bulkheads, breakers, settings.requestsPerEndpoint());
     }
 
-    /** The threads are not beans of their own: Boot would take them for the application's executors. */
+    /**
+     * Creates the lanes. Their executors are not beans, because Spring Boot would use them as application executors.
+     */
     @Bean(destroyMethod = "close")
     Lanes lanes(
             DeliveryProperties settings,

@@ -11,13 +11,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** What delivery shows of itself: how much waits, and how requests end. */
+/** Publishes the delivery metrics: the number of queued messages, and the duration and result of requests. */
 final class DeliveryMetrics {
 
     private static final String REQUESTS = "assent.delivery.requests";
     private static final String QUEUE = "assent.delivery.queue";
 
-    /** More participants than this share one value of their tag: whoever enlists must not fill the memory. */
+    /**
+     * The limit on distinct participant tags. Further participants share one, so that clients cannot exhaust memory.
+     */
     private static final int MAX_PARTICIPANTS = 1_000;
 
     private static final String OTHERS = "(others)";
@@ -29,7 +31,7 @@ final class DeliveryMetrics {
         this.registry = registry;
     }
 
-    /** Shows how many messages wait in all lanes. */
+    /** Registers the gauge for the number of messages queued in all lanes. */
     void showQueue(Supplier<Number> waiting) {
         Gauge.builder(QUEUE, waiting)
                 .description("Messages that wait for their endpoint")
@@ -37,9 +39,9 @@ final class DeliveryMetrics {
     }
 
     /**
-     * Counts a request, once for each participant that had messages in it.
+     * Records a request once for each participant that had messages in it.
      *
-     * @param millis how long it took
+     * @param millis the duration of the request
      */
     void count(List<Outbound> messages, DeliveryResult.Result result, long millis) {
         messages.stream()

@@ -4,33 +4,33 @@ import io.assent.protocol.message.Reply;
 import java.util.List;
 
 /**
- * What became of one request to an endpoint.
+ * The result of one request to an endpoint.
  *
- * @param result what kind of thing happened
- * @param replies the replies that could be read, in the order of the answer; empty unless the result is OK
- * @param error what the endpoint did, in words for an operator that follow its URL; empty when the result is OK
+ * @param replies the replies that could be parsed, in response order; empty unless the result is {@code OK}
+ * @param error a description of the failure for operators, worded to follow the endpoint's URL; empty if the result is
+ *     {@code OK}
  */
 record DeliveryResult(Result result, List<Reply> replies, String error) {
 
-    /** What can become of a request. The names are values of the tag {@code result} of a metric. */
+    /** The kinds of result. Their lower-case names are the values of the {@code result} metric tag. */
     enum Result {
-        /** It was processed; some messages may still be without a reply. */
+        /** The request was processed, although some messages may have no reply. */
         OK,
-        /** No connection could be made, so nothing was sent. */
+        /** No connection could be established, so nothing was sent. */
         REFUSED,
-        /** The answer did not come, or not wholly, in time. */
+        /** The complete response did not arrive in time. */
         TIMEOUT,
-        /** The connection broke. */
+        /** The connection or TLS handshake failed, or the request could not be made. */
         LOST,
-        /** Nothing was processed (503). */
+        /** The participant processed nothing (503). */
         BUSY,
         /** The request was too large for the participant (413). */
         TOO_LARGE,
-        /** Another status than 200; a redirect, for instance, which is not followed. */
+        /** The status was not 200, 413 or 503. This includes redirects, which are not followed. */
         REJECTED,
-        /** It was answered, but the answer cannot be read. */
+        /** The response could not be parsed or was too large. */
         MALFORMED,
-        /** The endpoint must not be called, so nothing was sent. */
+        /** The endpoint is not allowed, so nothing was sent. */
         FORBIDDEN
     }
 

@@ -2,12 +2,12 @@ package io.assent.coordinator.delivery;
 
 import java.util.List;
 
-/** The horizons that travel with the messages, so that participants may forget (rule P7). */
+/** Supplies the retention horizons that are sent with messages, so that participants can delete records (rule P7). */
 public interface HorizonSource {
 
     /**
-     * The upper bounds of forgotten ids, one for each incarnation that this node speaks for; a group that has forgotten
-     * nothing has none. Answers at once, on any thread.
+     * Returns the upper bound of the discarded IDs for each incarnation that this node hosts. A group that has
+     * discarded nothing has none. Must not block, and may be called on any thread.
      */
     List<String> current();
 }

@@ -24,24 +24,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one endpoint, shared by all groups: what waits for it goes out as soon as a permit is free, in one request
- * as far as it fits, and comes back if it was not answered. While a request is under way the next one collects for a
- * moment; nothing else waits for company.
+ * The outgoing queue for one endpoint, shared by all groups.
  *
- * <p>Its lock is never held while something is encoded, sent, or told to a listener. At most one task of it is queued
- * at the executor, and at most one at the timer.
+ * <p>Queued messages are sent as soon as a permit is available, in as few requests as the limits allow, and are retried
+ * until they are answered. Messages are held back briefly for batching only while another request is in flight.
+ *
+ * <p>The lane's lock is never held while encoding, sending or notifying a listener. A lane has at most one task queued
+ * on the executor and at most one on the timer.
  */
 final class Lane {
 
     private static final Logger log = LoggerFactory.getLogger(Lane.class);
 
-    /** How often a participant may leave a message unanswered before that is worth telling. */
+    /** The number of unanswered deliveries of a message after which its listener is notified of a failure. */
     private static final int PATIENCE = 3;
 
-    /** From when on an answer that has not come is worth telling. */
+    /** The time after which an outstanding response is reported as slow. */
     private static final long SLOW_MILLIS = 100;
 
-    /** How long messages collect at most while an earlier request is under way: each costs both sides about the same. */
+    /**
+     * The maximum time to collect messages while an earlier request is in flight, since each request has a fixed cost.
+     */
     private static final long COLLECTING_MILLIS = 2;
 
     private final String endpoint;
@@ -57,7 +60,7 @@ final class Lane {
     private @Nullable Future<?> awakening;
     private long awakensAt;
 
-    /** A request that is under way; each is another one, whatever it carries. */
+    /** An in-flight request. Compared by identity, since two requests can carry the same messages. */
     private static final class Exchange {
         private final Route route;
         private final List<Pending> load;
@@ -88,15 +91,15 @@ final class Lane {
         return endpoint;
     }
 
-    /** How many messages wait. */
+    /** Returns the number of queued messages, excluding those in flight. */
     synchronized int waiting() {
         return backlog.waiting();
     }
 
     /**
-     * Takes messages in, from the first one on, while there is room.
+     * Enqueues messages in order until the backlog is full.
      *
-     * @return how many, or -1 when the lane is closed
+     * @return the number of messages accepted, or -1 if the lane is closed
      */
     int offer(List<Outbound> messages, Listener listener) {
         int taken = 0;
@@ -116,7 +119,7 @@ final class Lane {
         return taken;
     }
 
-    /** Takes away what a listener has given; it is not told anything about it any more. */
+    /** Removes all messages of the listener, which receives no further notifications about them. */
     void withdraw(Listener listener) {
         synchronized (this) {
             backlog.withdraw(listener);
@@ -126,16 +129,16 @@ final class Lane {
         startPump();
     }
 
-    /** Takes away a message that a listener has given, or a newer one of its branch. */
+    /** Removes the listener's message for the branch of the given message, even if it is a newer one. */
     synchronized void withdraw(Message message, Listener listener) {
         backlog.withdraw(new BranchKey(message.transaction(), message.branch()), listener);
     }
 
     /**
-     * Closes the lane if it can be spared.
+     * Closes this lane if it is no longer needed, and returns whether it is closed.
      *
-     * @param inNeed whether its place is needed: then one without messages is closed at once, and one that only has
-     *     ABORTs too
+     * @param inNeed whether another endpoint needs a lane, in which case this one is closed without waiting for the
+     *     idle timeout if it is empty or holds only ABORTs
      */
     synchronized boolean retire(boolean inNeed) {
         boolean unused = backlog.isEmpty() && exchanges.isEmpty() && behind.isEmpty();
@@ -147,7 +150,7 @@ final class Lane {
         return closed;
     }
 
-    /** Sends nothing any more. */
+    /** Stops sending and releases the circuits. */
     synchronized void close() {
         if (!closed) {
             closed = true;
@@ -170,7 +173,7 @@ final class Lane {
         context.executor().execute(this::pump);
     }
 
-    /** Sends whatever may be sent now. */
+    /** Sends all requests that can be sent now. */
     private void pump() {
         for (Exchange exchange = nextExchange(); exchange != null; exchange = nextExchange()) {
             send(exchange);
@@ -263,7 +266,7 @@ final class Lane {
         startPump();
     }
 
-    /** A listener that breaks its promise not to throw must not stop the lane. */
+    /** Runs a listener notification and logs any exception, so that a faulty listener cannot stop the lane. */
     static void tell(Runnable news) {
         try {
             news.run();
@@ -272,7 +275,7 @@ final class Lane {
         }
     }
 
-    /** What becomes of one message of a request that is over; returns what its listener is told. */
+    /** Updates the backlog for one message of a completed request, and returns the notification for its listener. */
     private Runnable settle(Route route, Pending pending, DeliveryResult answer, @Nullable Reply reply, long now) {
         Listener listener = pending.listener();
         Message message = pending.message();
@@ -307,7 +310,7 @@ final class Lane {
         return "Its endpoint " + route.url() + " " + error + (tries == 1 ? " (1 try)." : " (" + tries + " tries).");
     }
 
-    /** Why its endpoint does not answer now, or null when nothing is wrong with it. */
+    /** Returns why the endpoint is currently failing or slow, or {@code null} if it is healthy. */
     synchronized @Nullable String obstacle() {
         Route failing = routes.main();
         if (failing.failures() > 0) {
@@ -322,7 +325,7 @@ final class Lane {
                 .orElse(null);
     }
 
-    /** How its endpoint stands. */
+    /** Returns the current status of the endpoint. */
     synchronized Endpoints.Endpoint show() {
         Route main = routes.main();
         return new Endpoints.Endpoint(
@@ -345,7 +348,7 @@ final class Lane {
         waiters.forEach(listener -> tell(() -> listener.laneFree(endpoint)));
     }
 
-    /** Plans the next pump for when time alone makes something possible; the end of a request pumps anyway. */
+    /** Schedules a pump for the next time at which a delay expires. A completed request always triggers one itself. */
     private void planAwakening(long now) {
         Long next = backlog.nextAwakening();
         long at = next == null ? Long.MAX_VALUE : next;

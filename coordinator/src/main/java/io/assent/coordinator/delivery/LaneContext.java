@@ -6,12 +6,12 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * What all lanes share.
+ * The configuration and collaborators that all lanes share.
  *
- * @param executor runs what encodes, decodes and tells listeners
- * @param timer runs what only hands over to the executor
- * @param clock the steady clock, in milliseconds, that gives the deadlines of PREPAREs
- * @param random spreads tries in time; safe for use by several threads
+ * @param executor encodes requests, decodes responses and notifies listeners
+ * @param timer runs only short tasks, which cancel a request or hand work to the executor
+ * @param clock the steady clock, in milliseconds, by which PREPARE deadlines are set
+ * @param random the source of retry jitter; must be thread-safe
  */
 record LaneContext(
         DeliveryProperties settings,
@@ -23,7 +23,7 @@ record LaneContext(
         ScheduledExecutorService timer,
         LongSupplier clock,
         RandomGenerator random) {
-    /** How many bytes the messages of one request may have. */
+    /** Returns the maximum total size in bytes of the messages in one request. */
     long batchBytes() {
         long size = settings.batchSize().toBytes();
         return Math.max(size / 2, size - BatchCodec.FRAME_BYTES);

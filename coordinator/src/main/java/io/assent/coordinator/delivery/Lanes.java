@@ -16,8 +16,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes of this process, made when an endpoint is first used and given up when it has not been used for a while.
- * Their number is bounded: when all are in use, a further endpoint is behind until one is free.
+ * Delivers messages through one {@link Lane} per endpoint. A lane is created on first use and closed when it has been
+ * idle for a while.
+ *
+ * <p>The number of lanes is limited. When all are in use, further endpoints wait until one becomes free.
  */
 public final class Lanes implements Delivery, AutoCloseable {
 
@@ -28,15 +30,15 @@ public final class Lanes implements Delivery, AutoCloseable {
     private final Map<String, Lane> lanes = new ConcurrentHashMap<>();
 
     /**
-     * Endpoints for which there was no lane, and who waits for one. Bounded by what the groups owe: an endpoint is in
-     * here because a group has messages for it.
+     * The endpoints that are waiting for a lane, with the listeners to notify. The size is bounded by the groups'
+     * pending messages, because an endpoint is here only if a group has messages for it.
      */
     private final Map<String, Set<Listener>> waiting = new LinkedHashMap<>();
 
     private final Future<?> sweeping;
     private boolean closed;
 
-    /** Lanes that use this context, and end its threads when they are closed. */
+    /** Creates an instance that takes ownership of the context's executors and shuts them down on close. */
     Lanes(LaneContext context) {
         this.context = context;
         capacity = context.settings().lanes();
@@ -54,7 +56,7 @@ public final class Lanes implements Delivery, AutoCloseable {
         int taken = messages.isEmpty() ? 0 : -1;
         while (taken < 0) {
             Lane lane = laneOf(endpoint, listener);
-            // A lane can be given up between being found and being used; then there is another one, or none.
+            // The lane can be closed between lookup and use. The next iteration then gets a new lane, or none.
             taken = lane == null ? 0 : lane.offer(messages, listener);
         }
         return taken;
@@ -74,9 +76,9 @@ public final class Lanes implements Delivery, AutoCloseable {
     }
 
     /**
-     * Makes a lane if there is a place for it.
+     * Creates a lane, or returns {@code null} if there is no capacity or this instance is closed.
      *
-     * @param waiter who is told when there is one again, or null
+     * @param waiter the listener to notify when capacity becomes available, or {@code null}
      */
     private synchronized @Nullable Lane newLane(String endpoint, @Nullable Listener waiter) {
         Lane known = lanes.get(endpoint);
@@ -110,7 +112,7 @@ public final class Lanes implements Delivery, AutoCloseable {
         return retired;
     }
 
-    /** Gives up lanes that rest, and lets waiting endpoints have the places that are free. */
+    /** Closes idle lanes and offers the free capacity to waiting endpoints. */
     private void sweep() {
         lanes.values().forEach(lane -> retire(lane, false));
         nextWaiting()
@@ -171,17 +173,17 @@ public final class Lanes implements Delivery, AutoCloseable {
         return all;
     }
 
-    /** How many messages wait in all lanes. */
+    /** Returns the number of messages queued in all lanes. */
     int messagesWaiting() {
         return lanes.values().stream().mapToInt(Lane::waiting).sum();
     }
 
-    /** How many endpoints have a lane. */
+    /** Returns the number of lanes. */
     int size() {
         return lanes.size();
     }
 
-    /** Sends nothing any more, and takes nothing. What was under way may or may not have arrived. */
+    /** Stops accepting and sending messages. Requests in flight may or may not have been delivered. */
     @Override
     public void close() {
         synchronized (this) {

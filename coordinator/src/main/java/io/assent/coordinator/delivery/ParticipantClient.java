@@ -32,17 +32,17 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 
 /**
- * Sends one request to an endpoint and says what became of it; there is one client in a process. Redirects are not
- * followed, and nothing is repeated here.
+ * The HTTP client for participant endpoints, shared by the whole process. It sends each request once and reports the
+ * result. It neither retries nor follows redirects.
  */
 final class ParticipantClient implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ParticipantClient.class);
 
     /**
-     * After how long an idle connection is dropped, in seconds: before the usual 20 s of servers, so that a request
-     * seldom meets a connection that its server is just closing. The JDK reads it once in a process, when its first
-     * client is made, and has no other way to set it.
+     * The system property for the idle connection timeout in seconds. The value is below the 20 seconds that servers
+     * commonly use, so that a request rarely uses a connection that the server is closing. The JDK has no other way to
+     * set it, and reads it once per process, when the first client is created.
      */
     private static final String KEEP_ALIVE = "jdk.httpclient.keepalive.timeout";
 
@@ -61,10 +61,10 @@ final class ParticipantClient implements AutoCloseable {
     private final HttpClient secure;
 
     /**
-     * A client.
+     * Creates a client.
      *
-     * @param executor runs the client's own tasks and the JSON of answers
-     * @param timer ends requests that take too long
+     * @param executor runs the tasks of the HTTPS client and parses responses
+     * @param timer cancels requests that time out
      * @param tls the configuration for https endpoints
      */
     ParticipantClient(
@@ -84,20 +84,21 @@ final class ParticipantClient implements AutoCloseable {
             System.setProperty(KEEP_ALIVE, KEEP_ALIVE_SECONDS);
         }
         HttpClient.Builder builder = tls.httpClient().connectTimeout(settings.connectTimeout());
-        // Handing an answer from thread to thread costs more than reading it; only TLS is work for several.
+        // A thread handoff costs more than reading a plain response. Only TLS benefits from several threads.
         plain = builder.version(HttpClient.Version.HTTP_1_1)
                 .executor(Runnable::run)
                 .build();
-        // On clear text, HTTP/2 would cost an upgrade; under TLS the handshake settles the version.
+        // Without TLS, HTTP/2 would need an upgrade. With TLS, the handshake negotiates the version.
         secure = builder.version(HttpClient.Version.HTTP_2).executor(executor).build();
     }
 
     /**
-     * Sends messages to an endpoint.
+     * Sends messages to an endpoint in one request.
      *
-     * @param horizons to send along; may be empty
-     * @param now milliseconds of the clock that gave the deadlines of the messages
-     * @return completed on the executor; never fails
+     * @param horizons the horizons to include, possibly none
+     * @param now the current time in milliseconds, by the clock that set the deadlines of the messages
+     * @return a future that never completes exceptionally; it is completed on the executor unless the endpoint is
+     *     rejected immediately
      */
     CompletableFuture<DeliveryResult> send(String endpoint, List<Message> messages, List<String> horizons, long now) {
         Optional<AllowedEndpoints.Refused> refusal = endpoints.refuses(endpoint);
@@ -115,7 +116,7 @@ final class ParticipantClient implements AutoCloseable {
         HttpClient http = "https".equalsIgnoreCase(request.uri().getScheme()) ? secure : plain;
         CompletableFuture<HttpResponse<byte[]>> exchange = http.sendAsync(
                 request, head -> new BoundedBody(settings.answerSize().toBytes()));
-        // The client's own time limit ends with the headers; this one holds for the body too.
+        // The HTTP client's own timeout ends with the headers. This one also covers the body.
         Future<?> limit = timer.schedule(
                 () -> exchange.cancel(true), settings.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
         return exchange.handleAsync(
@@ -207,7 +208,7 @@ final class ParticipantClient implements AutoCloseable {
         };
     }
 
-    /** The words of an exception may be those of the other side: they stay short and in one line. */
+    /** Returns the exception's message, truncated and on one line, because it may contain text from the remote side. */
     private static String detail(IOException error) {
         @Nullable String message = error.getMessage();
         if (message == null || message.isBlank()) {
@@ -221,7 +222,7 @@ final class ParticipantClient implements AutoCloseable {
         return duration.toMillis() / 1000.0 + " s";
     }
 
-    /** Ends the requests that are under way; their futures are completed as failed or not at all. */
+    /** Aborts the requests in flight. Their futures complete with a failure result or not at all. */
     @Override
     public void close() {
         plain.shutdownNow();

@@ -7,20 +7,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One URL to which a lane sends, and how it has answered lately. While requests fail, it is tried by one request at a
- * time, at growing intervals. Not thread-safe: its lane's lock guards it.
+ * Tracks the health of one URL to which a lane sends. While requests fail, only one is sent at a time, with exponential
+ * backoff.
+ *
+ * <p>Not thread-safe. Guarded by the lock of its lane.
  */
 final class Route {
 
     private static final Logger log = LoggerFactory.getLogger(Route.class);
 
-    /** From how many failures in a row on an operator is told; a single broken connection is nobody's business. */
+    /**
+     * The number of consecutive failures at which a warning is logged. A single broken connection needs no attention.
+     */
     private static final int NOTICED = 3;
 
-    /** By how many messages a request may grow again after each success. */
+    /** The number of messages by which the batch limit grows after each success. */
     private static final int GROWTH = 4;
 
-    /** By then every delay has reached its maximum. */
+    /** The backoff step by which every delay has reached its maximum. */
     private static final int LAST_STEP = 64;
 
     private final String url;
@@ -33,15 +37,15 @@ final class Route {
     private int underWay;
     private int failures;
     private int refusals;
-    /** What went wrong last; empty while there are no failures. */
+    /** The description of the last failure, or empty if there are no failures. */
     private String error = "";
-    /** When the last counted failure was; valid while there are failures. */
+    /** The time of the last counted failure. Valid only while there are failures. */
     private long failedAt;
-    /** When to try again after the last failure; valid while there are failures. */
+    /** The time of the next retry. Valid only while there are failures. */
     private long retryAt;
-    /** Until when the circuit need not be asked. */
+    /** The time before which the circuit is not asked for permission again. */
     private long shutUntil = Long.MIN_VALUE;
-    /** From when on the horizons are due again. */
+    /** The time from which the next request includes the horizons. */
     private long horizonsDue = Long.MIN_VALUE;
 
     Route(String url, CircuitBreakers.Circuit circuit, DeliveryProperties settings, RandomGenerator random) {
@@ -61,17 +65,17 @@ final class Route {
         return circuit;
     }
 
-    /** How many times in a row it has failed. */
+    /** Returns the number of consecutive failures. */
     int failures() {
         return failures;
     }
 
-    /** What it did when it failed last, in words that follow its URL. */
+    /** Returns the description of the last failure, worded to follow the URL. */
     String error() {
         return error;
     }
 
-    /** How many messages the next request may carry. */
+    /** Returns the maximum number of messages in the next request. */
     int batchLimit() {
         return batchLimit;
     }
@@ -80,7 +84,7 @@ final class Route {
         return underWay == 0;
     }
 
-    /** Whether the last connections, enough of them to look for another way, could not be made. */
+    /** Returns whether enough consecutive connection attempts have failed to try a fallback endpoint. */
     boolean isRefusing() {
         return refusals >= settings.fallbackAfter();
     }
@@ -90,9 +94,9 @@ final class Route {
     }
 
     /**
-     * Tries to open the way for one request; {@link #returned} follows when it could be.
+     * Tries to acquire permission for one request. On success, {@link #returned} or {@link #unopen} must follow.
      *
-     * @param prepareWaits whether one of the messages is a PREPARE
+     * @param prepareWaits whether a PREPARE is queued, which caps the retry delay
      */
     boolean open(long now, boolean prepareWaits) {
         int atOnce = failures > 0 ? 1 : settings.requestsPerEndpoint();
@@ -108,15 +112,13 @@ final class Route {
         return true;
     }
 
-    /** Takes back an opening that is not used. */
+    /** Releases a permission that was not used. */
     void unopen() {
         underWay--;
         circuit.cancel();
     }
 
-    /**
-     * From when on it makes sense to try, as far as the clock decides it.
-     */
+    /** Returns the earliest time at which the backoff and the circuit may allow another attempt. */
     long opensAt(boolean prepareWaits) {
         if (failures == 0) {
             return shutUntil;
@@ -126,9 +128,9 @@ final class Route {
     }
 
     /**
-     * Learns from a request that is over.
+     * Records the result of a completed request.
      *
-     * @return false when it was only too large, and will be sent again in parts at once
+     * @return {@code false} if the request was merely too large, and is resent immediately in smaller batches
      */
     boolean returned(DeliveryResult answer, int messages, boolean withHorizons, long startedAt, long now) {
         underWay--;
@@ -165,7 +167,10 @@ final class Route {
         }
     }
 
-    /** One message that an endpoint cannot stand must not hold up all others: halving batches gets past it. */
+    /**
+     * Returns whether the batch may have caused the failure. Halving the batch isolates a message that the endpoint
+     * cannot process, so that it does not block the others.
+     */
     private static boolean isBlamedOnBatch(Result result) {
         return switch (result) {
             case TIMEOUT, LOST, TOO_LARGE, REJECTED, MALFORMED -> true;
@@ -175,7 +180,7 @@ final class Route {
 
     private void failed(DeliveryResult answer, long startedAt, long now) {
         if (failures > 0 && startedAt <= failedAt) {
-            // One of several that were under way when the first of them failed: the same trouble, counted once.
+            // This request was already in flight at the last failure, so count both as one failure.
             return;
         }
         failures++;
@@ -188,7 +193,7 @@ final class Route {
         }
     }
 
-    /** Doubles with each failure; up to a quarter is taken off at random, so that lanes do not beat in time. */
+    /** Returns the retry delay, which doubles with each failure. Jitter of up to a quarter keeps lanes out of step. */
     private long delay() {
         long delay = retries.apply(Math.min(failures, LAST_STEP));
         return delay - random.nextLong(delay / 4 + 1);

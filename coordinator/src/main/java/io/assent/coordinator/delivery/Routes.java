@@ -7,12 +7,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes of one lane: its endpoint, and while that refuses connections, the fallback endpoints of its messages of
- * the second phase. Not thread-safe: its lane's lock guards it.
+ * Selects the route for a lane's requests. This is the endpoint itself or, while that refuses connections, the fallback
+ * endpoints of second-phase messages.
+ *
+ * <p>Not thread-safe. Guarded by the lock of its lane.
  */
 final class Routes {
 
-    /** An endpoint has one fallback as a rule; more than these few at once wait for each other. */
+    /** The limit on fallbacks in use at once, beyond which they take turns. An endpoint normally has only one. */
     private static final int MAX_FALLBACKS = 4;
 
     private final LaneContext context;
@@ -20,9 +22,9 @@ final class Routes {
     private final Map<String, Route> fallbacks = new HashMap<>();
 
     /**
-     * A route that is open for one request.
+     * A route with permission for one request.
      *
-     * @param wanted which messages may go on it
+     * @param wanted selects the messages that may be sent on it
      */
     record Choice(Route route, Predicate<Pending> wanted) {}
 
@@ -31,7 +33,7 @@ final class Routes {
         main = route(endpoint);
     }
 
-    /** The way to the endpoint itself. */
+    /** Returns the route to the endpoint itself. */
     Route main() {
         return main;
     }
@@ -40,14 +42,14 @@ final class Routes {
         return new Route(url, context.circuits().acquire(url), context.settings(), context.random());
     }
 
-    /** Opens a route for some of the waiting messages, or returns null when none can be opened now. */
+    /** Opens a route for some of the ready messages, or returns {@code null} if none is available now. */
     @Nullable
     Choice choose(Backlog backlog, long now) {
         Choice fallback = main.isRefusing() ? chooseFallback(backlog, now) : null;
         if (fallback != null) {
             return fallback;
         }
-        // The endpoint itself is tried all the same at its intervals: it may be back, and the fallback may be down.
+        // Keep retrying the endpoint itself, because it may have recovered and the fallback may be down.
         return main.open(now, backlog.hasPrepare()) ? new Choice(main, pending -> true) : null;
     }
 
@@ -88,9 +90,9 @@ final class Routes {
     }
 
     /**
-     * When time alone makes a try possible.
+     * Returns the next time at which a route's delay expires.
      *
-     * @return a time after now, or {@link Long#MAX_VALUE} when only the end of a request does
+     * @return a time after {@code now}, or {@link Long#MAX_VALUE} if only a completed request can allow another attempt
      */
     long nextOpening(long now, boolean prepareWaits) {
         long next = main.opensAt(prepareWaits);

@@ -1,4 +1,4 @@
-/** Delivery to participants: one lane for each endpoint, batches over HTTP, and the replies back. */
+/** Delivers messages to participants in batches over HTTP, with one queue per endpoint, and reports the replies. */
 @NullMarked
 package io.assent.coordinator.delivery;
 
