@@ -33,7 +33,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Copies a group while it works, so that it can be founded anew when all its replicas are lost. */
+/** Takes an online backup of a group, from which the group can be restored if all its replicas are lost. */
 @RestController
 final class BackupController {
 
@@ -58,8 +58,8 @@ final class BackupController {
     }
 
     /**
-     * The leader tells how far its log is, and this node copies its own replica when it is as far: so the leader has no
-     * more work than one entry.
+     * Returns a backup of this node's replica. By default, this node gets the current log index from the leader and
+     * waits until it has applied that index, so a backup costs the leader only one log entry.
      */
     @PostMapping("/v1/cluster/groups/{group}/snapshot")
     ResponseEntity<?> backUp(
@@ -95,11 +95,11 @@ final class BackupController {
     }
 
     /**
-     * An index up to which the log has every outcome that was told when this was asked, or nothing when this node does not
-     * lead any more.
+     * Returns an index up to which the log contains every outcome reported before this call. Returns empty if this node
+     * is no longer the leader or the wait times out.
      */
     private Optional<Long> everythingTold(Group led) {
-        // Under PAXOS_COMMIT an outcome is told when the acceptors have chosen it, and the log learns it later.
+        // Under PAXOS_COMMIT, an outcome is reported once the acceptors have chosen it, before it is in the log.
         List<TransactionId> ahead =
                 led.open().map(Listed::id).filter(id -> isAhead(led, id)).toList();
         boolean learned = wait.holds(() -> ahead.stream().noneMatch(id -> isAhead(led, id)));

@@ -28,9 +28,11 @@ import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Brings a node that has lost its data back into its groups, as a new replica (Q1): the lost one would vote again in
- * terms in which it has voted. Before the logs start, what the node was leaves its groups; when they run, the new
- * replica comes in. Each step may be asked for again, so that a node that stops in between goes on at its next start.
+ * Rejoins a node that has lost its data to its groups as a new replica (Q1). Under its old identity, the node could
+ * vote a second time in the same term.
+ *
+ * <p>The old replica is removed from the groups before the logs start, and the new one is added once they are running.
+ * Each step is idempotent, so a node that stops in between resumes at its next start.
  */
 @Component
 public final class Joining {
@@ -38,7 +40,7 @@ public final class Joining {
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
     private static final Duration PAUSE = Duration.ofMillis(500);
 
-    /** Long enough for a large snapshot; then the node ends, and whoever starts it again lets it go on. */
+    /** The timeout for each step, long enough for a large snapshot. The node then exits, and resumes when restarted. */
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     private static final String WAIT_AND_START =
@@ -53,7 +55,7 @@ public final class Joining {
     private final Logs logs;
     private final NodeClient client;
 
-    /** Nodes of the next version may tell more. */
+    /** A lenient mapper, because a node of a later version may return additional fields. */
     private final JsonMapper json = JsonMapper.shared();
 
     Joining(ClusterLayout layout, Logs logs, NodeClient client) {
@@ -63,10 +65,10 @@ public final class Joining {
     }
 
     /**
-     * For a node without data: asks the others, briefly, whether it has had some; whoever answers counts. It would vote
-     * in terms in which it has voted, and acknowledged entries could be lost.
+     * Checks that a node without data has never had any, according to the other nodes that respond within a short
+     * timeout. Otherwise it could vote twice in the same term, and acknowledged entries could be lost.
      *
-     * @throws StartupRefusedException when one of its replicas is lost
+     * @throws StartupRefusedException if another node knows that one of this node's replicas has had data
      */
     public void refuseWhatIsLost() {
         List<CompletableFuture<Map<Integer, List<String>>>> asked =
@@ -84,10 +86,10 @@ public final class Joining {
     }
 
     /**
-     * For a node that is to found the groups anew: asks the others, briefly, whether they have them. Beside a cluster that
-     * lives it would be a second one, which knows less.
+     * Checks, with a short timeout, that no other node is running before this node restores the groups from backups. A
+     * restore next to a live cluster would create a second cluster with older state.
      *
-     * @throws StartupRefusedException when one of them answers
+     * @throws StartupRefusedException if another node reports that it hosts groups
      */
     public void refuseBesideOthers() {
         Map<String, CompletableFuture<Map<Integer, List<String>>>> asked = new TreeMap<>();
@@ -103,9 +105,9 @@ public final class Joining {
     }
 
     /**
-     * Has what this node was leave its groups.
+     * Removes this node's previous replica from its groups.
      *
-     * @throws StartupRefusedException when that was not possible for a long time
+     * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void leave() {
         LOG.info("this node has no data and joins its groups as a new replica; what it was there leaves them first");
@@ -113,9 +115,9 @@ public final class Joining {
     }
 
     /**
-     * Has this node's replica come into these groups.
+     * Adds this node's replica to the given groups.
      *
-     * @throws StartupRefusedException when that was not possible for a long time
+     * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void enter(Collection<Log> outside) {
         outside.forEach(log -> settle(log, log.replica()));
@@ -140,7 +142,7 @@ public final class Joining {
         }
     }
 
-    /** One thing to have done, by whichever node answers. */
+    /** A membership change request. Each attempt is sent to the next of the other nodes. */
     private final class MembersRequest {
         private final int group;
         private final byte[] question;
@@ -180,7 +182,7 @@ public final class Joining {
         }
     }
 
-    /** Those to ask, the one that was named first. */
+    /** Returns the URLs of the other nodes, starting with the one in {@code assent.cluster.join}. */
     private List<String> others() {
         Stream<String> named = Optional.ofNullable(layout.joinedThrough()).stream();
         return Stream.concat(named, layout.others(layout.nodes()).stream())

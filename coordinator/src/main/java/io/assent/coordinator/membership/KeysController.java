@@ -14,7 +14,7 @@ import java.util.List;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** {@code GET /v1/keys}: the public keys with which participants verify signatures. */
+/** Handles {@code GET /v1/keys}, which returns the public keys with which participants verify signatures. */
 @RestController
 final class KeysController {
 

@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Changes who has a replica of a group, and who of them leads. */
+/** Handles membership changes and leadership transfers of groups. */
 @RestController
 final class MembersController {
 
@@ -39,26 +39,26 @@ final class MembersController {
         this.routing = routing;
     }
 
-    /** Which node is to lead. */
+    /** A request to transfer leadership to the given node. */
     record LeaderForm(@Nullable String node) {}
 
-    /** Which replica a node is to have in a group, null for none. */
+    /** A request to set a node's replica in a group. A {@code null} replica removes the node's current one. */
     record ReplicaForm(
             @Nullable Integer group,
             @Nullable String node,
             @Nullable String replica) {}
 
-    /** The replicas of a group, as {@link Log.Members} tells them. */
+    /** The replicas of a group, as reported by {@link Log.Members}. */
     record MembersForm(
             @Nullable Integer group,
             @Nullable List<String> members,
             @Nullable String obstacle) {}
 
     /**
-     * Which replica a node has in a group. One that was lost leaves when its leader has not heard of it for 5 s; a new one
-     * comes in when it has caught up. While that is not done, the answer says what is in the way.
+     * Sets a node's replica in a group. A lost replica is removed once the leader has not heard from it for 5 seconds,
+     * and a new one is added once it has caught up. Until then, the response states what blocks the change.
      */
-    @Hidden // Only nodes ask this.
+    @Hidden // Used only between nodes.
     @PostMapping(PATH)
     ResponseEntity<?> settle(@RequestBody(required = false) @Nullable ReplicaForm body, HttpServletRequest request) {
         ReplicaForm wanted = body == null ? new ReplicaForm(null, null, null) : body;
@@ -70,7 +70,7 @@ final class MembersController {
         });
     }
 
-    /** Lets an operator choose who leads, for instance before a host is taken down. */
+    /** Transfers the leadership of a group at an operator's request, for example before a host is shut down. */
     @PostMapping("/v1/cluster/groups/{group}/leader")
     ResponseEntity<?> lead(
             @PathVariable String group,
@@ -86,7 +86,7 @@ final class MembersController {
         });
     }
 
-    /** Checks that the group is placed on the node, and has the leader's log changed. */
+    /** Checks that the group is placed on the given node, and applies the change to the log at the leader. */
     private ResponseEntity<?> atLeader(
             String group,
             @Nullable String node,

@@ -1,3 +1,3 @@
-/** What is done with whole groups: a node comes back into them, another one leads, and they are copied. */
+/** Operations on whole groups (rejoining, leadership transfer and backup), and the endpoint for signing keys. */
 @org.jspecify.annotations.NullMarked
 package io.assent.coordinator.membership;
