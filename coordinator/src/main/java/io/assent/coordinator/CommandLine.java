@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the command line can ask for without a node. */
+/** Handles the command-line options that do not start a node: {@code --help} and {@code --version}. */
 final class CommandLine {
 
     private static final String HELP = """
@@ -36,7 +36,7 @@ final class CommandLine {
 
     private CommandLine() {}
 
-    /** The text to print instead of starting a node, or null when a node is wanted. */
+    /** Returns the text to print instead of starting a node, or {@code null} if a node should start. */
     static @Nullable String answer(List<String> arguments) {
         if (arguments.contains("--help")) {
             return HELP;

@@ -10,8 +10,10 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.io.ClassPathResource;
 
 /**
- * Gives a coordinator its defaults, below everything that is configured. They have a file of their own, because an
- * {@code application.yaml} in this jar would be that of each application which has the jar on its class path.
+ * Adds the coordinator's default properties with the lowest precedence.
+ *
+ * <p>The defaults have their own file, because an {@code application.yaml} in this jar would apply to every application
+ * that has the jar on its class path.
  */
 public final class CoordinatorDefaults implements EnvironmentPostProcessor, Ordered {
 
@@ -31,7 +33,7 @@ public final class CoordinatorDefaults implements EnvironmentPostProcessor, Orde
         }
     }
 
-    /** After the files that users write have been read. */
+    /** Returns the lowest precedence, so that this runs after the user's configuration files have been loaded. */
     @Override
     public int getOrder() {
         return Ordered.LOWEST_PRECEDENCE;

@@ -36,11 +36,11 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Puts the engine together: the replicated logs, the delivery, and a runtime for each hosted group. */
+/** Assembles the engine: the replicated logs and a runtime for each hosted group, connected to message delivery. */
 @Configuration(proxyBeanMethods = false)
 class EngineConfiguration {
 
-    /** For a node that nobody needs to reach: any free port of loopback. */
+    /** The log address of a standalone node, which no peer needs to reach: any free loopback port. */
     private static final String UNREACHABLE = "127.0.0.1:0";
 
     private final ClusterLayout layout;
@@ -58,7 +58,7 @@ class EngineConfiguration {
         return new SteadyClock();
     }
 
-    /** Closed by {@link EngineLifecycle}, after the web server. */
+    /** Creates the Raft node. {@link EngineLifecycle} closes it after the web server has stopped. */
     @Bean(destroyMethod = "")
     RaftNode raftNode(
             NodeProperties node,
@@ -90,7 +90,7 @@ class EngineConfiguration {
                 cluster.restore());
     }
 
-    /** The logs alone: who drives transactions does not see the node. */
+    /** Exposes only the logs, so that transaction processing does not depend on the Raft node. */
     @Bean
     Logs logs(RaftNode node) {
         List<Log> hosted = node.hosted();
@@ -109,7 +109,7 @@ class EngineConfiguration {
         for (Log log : logs.hosted()) {
             int number = log.state().group();
             boolean alone = layout.groups().get(number).replicas().size() == 1;
-            Duration heartbeat = alone ? Duration.ZERO : properties.heartbeat(); // It keeps followers fresh.
+            Duration heartbeat = alone ? Duration.ZERO : properties.heartbeat(); // Keeps followers fresh.
             List<SlotRange> slots = List.of(layout.slotsOf(number));
             RuntimeSettings settings = new RuntimeSettings(
                     properties.limits(), properties.intent(), slots, heartbeat, clock, observer, archive, live);
@@ -119,7 +119,7 @@ class EngineConfiguration {
         return new HostedGroups(groups);
     }
 
-    /** The groups need the delivery, which needs their horizons: so they are asked for when they are wanted. */
+    /** Looks up the groups lazily to break a cycle: the groups need the delivery, which needs their horizons. */
     @Bean
     HorizonSource horizons(ObjectProvider<HostedGroups> groups) {
         return () -> groups.getObject().horizons();

@@ -14,10 +14,13 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
 /**
- * Starts the engine before the web server and stops it after, so that no request meets a node without one: first the
- * loops of the groups, then the logs they listen to, then the acceptors, which must be those that the logs name; at the
- * end the loops, then the acceptors, then the logs. Nothing starts at a node that the others know to have lost its data,
- * unless it joins as a new replica, or founds the groups anew when no other node runs.
+ * Starts the engine before the web server and stops it afterwards, so that no request reaches a node without one.
+ *
+ * <p>The startup order is the groups' event loops, the logs that they listen to, and then the acceptors, which must
+ * match those recorded in the logs. The shutdown order is the event loops, the acceptors, and then the logs.
+ *
+ * <p>A node that other nodes know to have lost its data fails to start, unless it joins as a new replica or restores
+ * the groups while no other node is running.
  */
 final class EngineLifecycle implements SmartLifecycle {
 
@@ -72,8 +75,8 @@ final class EngineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * The first thing at a stop: other nodes take the groups over that this one leads, so that requests in flight are
-     * finished there while the web server waits for them.
+     * Transfers leadership to other nodes as the first step of a shutdown, so that in-flight requests can complete
+     * there while the web server waits for them.
      */
     @EventListener(ContextClosedEvent.class)
     void handOver() {

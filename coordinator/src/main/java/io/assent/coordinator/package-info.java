@@ -1,4 +1,4 @@
-/** The coordinator service: the application class that starts it. */
+/** The coordinator application: its entry point, defaults, and the assembly and lifecycle of its engine. */
 @NullMarked
 package io.assent.coordinator;
 
