@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
-/** Starts the engine with its groups. */
+/** Starts the Ratis server and opens its groups. */
 final class EngineStart {
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineStart.class);
@@ -39,9 +39,9 @@ final class EngineStart {
     private final Thread.UncaughtExceptionHandler crashes;
 
     /**
-     * A start to come.
+     * Prepares a start.
      *
-     * @param crashes is told when a thread of the engine ends with an exception
+     * @param crashes notified when a Ratis thread terminates with an exception
      */
     EngineStart(
             Topology topology,
@@ -57,9 +57,9 @@ final class EngineStart {
     }
 
     /**
-     * Starts the engine and opens every group; none is open when it throws.
+     * Starts the server and opens every group. If this method throws, no group remains open.
      *
-     * @throws StartupRefusedException when it cannot be started
+     * @throws StartupRefusedException if the server cannot be started
      */
     RaftServer run(DataDirectory directory, List<GroupLog> groups) {
         Topology.Peer peer = topology.own();
@@ -86,7 +86,10 @@ final class EngineStart {
         }
     }
 
-    /** Whoever reaches the engine's port can change the log and remove groups, so it takes certificates or a word. */
+    /**
+     * Requires TLS or {@code assent.raft.open} for a non-loopback address, because anyone who can reach the port can
+     * modify the log and remove groups.
+     */
     private void checkReach(Topology.Peer peer) {
         boolean loopback;
         try {
@@ -110,8 +113,8 @@ final class EngineStart {
         Files.createDirectories(directory.groups());
         var byId = groups.stream().collect(Collectors.toMap(GroupLog::id, GroupLog::machine));
         RaftProperties settings = EngineSettings.of(properties, topology.own());
-        // The engine opens each directory that it finds when it is made, without its members, and a group that has not
-        // written them yet would wait for them for ever. So it finds none, and each group is added with its members.
+        // On creation, Ratis opens every group directory that it finds, without a member list. A group that has not yet
+        // persisted its members would wait for them forever. So let it find none, and add each group with its members.
         EngineSettings.directories(settings, directory.groups().resolve("none"), directory.removed());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(own.id()))
@@ -134,7 +137,7 @@ final class EngineStart {
     }
 
     private static void start(RaftServer server, Topology.Peer peer) throws IOException {
-        // The engine would end the process when it cannot bind, and on any uncaught exception of any thread.
+        // By default, Ratis exits the process if it cannot bind, and on an uncaught exception in any thread.
         Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
         ExitUtils.disableSystemExit();
         ExitUtils.setTerminateOnUncaughtException(false);
@@ -150,7 +153,7 @@ final class EngineStart {
         }
     }
 
-    /** Opens a group; its directory is made when there is none, and never emptied when there is one. */
+    /** Opens a group. Its directory is created if it is missing, and an existing one is never cleared. */
     private void add(RaftServer server, GroupLog log) throws IOException {
         RaftGroup group = RaftGroup.valueOf(log.id(), founders(log.group()));
         var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
@@ -162,7 +165,9 @@ final class EngineStart {
         log.open(server.getDivision(log.id()), crashes);
     }
 
-    /** The first members, for a replica that is one of them. Another one learns who they are when it is admitted. */
+    /**
+     * Returns the initial members if this replica is one of them. A replacement learns the members when it is admitted.
+     */
     private List<RaftPeer> founders(Topology.Group group) {
         return own.id().equals(topology.self())
                 ? topology.peers().stream()
@@ -176,7 +181,7 @@ final class EngineStart {
         try {
             server.close();
         } catch (IOException | RuntimeException e) {
-            // The start failed already, and its own cause is what is told.
+            // The start has already failed, and that failure is the one to report.
             LOG.debug("The engine did not close after a start that failed", e);
         }
     }
@@ -186,7 +191,7 @@ final class EngineStart {
         return root.getMessage() == null ? root.toString() : root.getMessage();
     }
 
-    /** The engine names its threads' handler by their group. */
+    /** Returns a thread group for Ratis, through which the uncaught exceptions of its threads are handled. */
     private ThreadGroup threads() {
         return new ThreadGroup("assent-log-engine") {
             @Override

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine of this node: one server with a replica of each hosted group. It is started after its groups have their
- * listeners, and closed before the process ends.
+ * The Raft engine of this node: one Ratis server with a replica of each hosted group. It must be started after the
+ * groups' listeners are set, and closed before the process exits.
  */
 public final class RaftNode implements Logs, Backups, AutoCloseable {
 
@@ -40,7 +40,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private final OwnReplica own;
     private final Membership membership;
     private final DiskSpace space;
-    /** A thread for each task, so that none waits for another one that waits for the engine. */
+    /** Has one thread per periodic task, so that a task that blocks on Ratis does not delay the others. */
     private final ScheduledExecutorService watch = Executors.newScheduledThreadPool(
             3, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
 
@@ -48,13 +48,15 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable DataDirectory directory;
     private volatile @Nullable RaftServer server;
-    /** Of {@link #watchNode} only: {@link System#nanoTime} of the last attempt to lead no more, 0 for never. */
+    /**
+     * The {@link System#nanoTime} of the last attempt to transfer leadership, or 0. Used only by {@link #watchNode}.
+     */
     private long transferredAt;
 
     /**
-     * A node that is not started.
+     * Creates a node without starting it.
      *
-     * @param tls certificate of this node and authority of all, or null to replicate without
+     * @param tls this node's certificate and the cluster's authority, or {@code null} to replicate without TLS
      */
     public RaftNode(
             Topology topology, LogProperties properties, ProcessEnd end, MeterRegistry meters, @Nullable Tls tls) {
@@ -78,24 +80,26 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     }
 
     /**
-     * Whether this node has no data and is to come into its groups as a new replica: then whatever it was there before
-     * has to leave them before {@link #start}.
+     * Returns whether this node has no data and joins its groups as a new replica. If so, its previous replica must be
+     * removed from them before {@link #start}.
      */
     public boolean enters() {
         return own.enters();
     }
 
-    /** Whether this node has no data and is to found its groups anew from backups: then no other node may run. */
+    /**
+     * Returns whether this node has no data and restores its groups from backups. If so, no other node may be running.
+     */
     public boolean restores() {
         return own.restores();
     }
 
-    /** Whether there were logs here before {@link #start}; a node without has never started, or has lost them. */
+    /** Returns whether logs existed before {@link #start}. A node without them is new or has lost its data. */
     public boolean hasData() {
         return own.hasData();
     }
 
-    /** The started groups of which this replica is not a member, as far as it knows. */
+    /** Returns the started groups of which this replica is not a member, according to its local state. */
     public List<Log> outside() {
         return groups.stream()
                 .filter(group -> !group.isMember())
@@ -104,9 +108,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     }
 
     /**
-     * Opens the data and joins the cluster.
+     * Opens the data directory and starts replication.
      *
-     * @throws StartupRefusedException when that cannot or must not be; nothing is left open then
+     * @throws StartupRefusedException if starting is impossible or unsafe, in which case nothing is left open
      */
     public void start() {
         boolean started = false;
@@ -217,7 +221,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         return Snapshots.backUp(hosted, index);
     }
 
-    /** Hands the leadership of every led group to another node, within the transfer timeout; where there is one. */
+    /**
+     * Transfers the leadership of every led group to another node, if there is one. Waits up to the transfer timeout.
+     */
     public void handOver() {
         transferAll()
                 .completeOnTimeout(null, properties.transferTimeout().toMillis(), TimeUnit.MILLISECONDS)
@@ -230,7 +236,10 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Hands over, then closes the engine, within the close timeout; what is under way is refused or unknown. */
+    /**
+     * Transfers leadership, then closes the server within the close timeout. Pending appends are reported as rejected
+     * or as having an unknown result.
+     */
     @Override
     public void close() {
         if (!dead.get() && !closing.get()) {
@@ -239,7 +248,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         closeAbruptly();
     }
 
-    /** Closes the engine without a word to the other nodes. */
+    /** Closes the server without transferring leadership. */
     void closeAbruptly() {
         if (!closing.compareAndSet(false, true)) {
             return;
@@ -252,7 +261,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         }
     }
 
-    /** On a thread of its own: closing the engine can wait for ever for one of its threads. */
+    /** Closes the server on a separate thread, because Ratis can wait forever for one of its own threads. */
     private void closeEngine() {
         RaftServer present = server;
         if (present == null) {
@@ -277,7 +286,10 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         }
     }
 
-    /** Such a thread does something that nobody else does: without it the node is half dead and does not know it. */
+    /**
+     * Fails the node when a Ratis thread dies. No other thread takes over its work, so the node would otherwise keep
+     * running in a degraded state without noticing.
+     */
     private void engineCrashed(Thread thread, Throwable failure) {
         if (closing.get()) {
             LOG.debug("Thread {} of the engine ended while it was closed", thread.getName(), failure);
@@ -286,7 +298,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         }
     }
 
-    /** The engine closed a group; on purpose when the node is closing. */
+    /**
+     * Fails the node because Ratis has closed a group. Has no effect while the node is closing, when that is expected.
+     */
     void failClosed(int group) {
         fail(
                 "The engine closed group " + group + ", as it does when the other nodes have taken this replica, "
@@ -294,7 +308,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 null);
     }
 
-    /** The log, or whoever leads with it, cannot go on: the node ends, so that another one leads. */
+    /** Terminates the node after a fatal failure of the log or a group's runtime, so that another node can lead. */
     public void fail(String reason, @Nullable Throwable cause) {
         if (closing.get() || !dead.compareAndSet(false, true)) {
             return;
