@@ -44,7 +44,7 @@ import org.springframework.web.util.WebUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** What participants and other nodes ask this node's acceptors. */
+/** Handles the requests of participants and other nodes to this node's acceptors. */
 @RestController
 final class AcceptorController {
 
@@ -63,9 +63,9 @@ final class AcceptorController {
         this.acceptors = acceptors;
     }
 
-    // Participants
+    // Requests from participants
 
-    /** Votes that were given for the same list of participants are one request to the acceptor. */
+    /** Groups the votes for one transaction and participant list into a single request to the acceptor. */
     private record Bundle(TransactionId transaction, Registered registered) {}
 
     private record CastVote(Bundle bundle, String branch) {}
@@ -126,7 +126,7 @@ final class AcceptorController {
         return new CastVote(new Bundle(id, registered), branch);
     }
 
-    /** A forged id must not cost a write. */
+    /** Returns whether the ID is forged. This is checked first, so that a forged ID cannot cause a disk write. */
     private boolean isForged(TransactionId id) {
         OwnAcceptor acceptor = own.of(id.group());
         GroupState state = acceptor == null ? null : acceptor.log().state();
@@ -157,11 +157,12 @@ final class AcceptorController {
                         : null);
     }
 
-    // Nodes
+    // Requests from other nodes
 
     /**
-     * Who the acceptors of this node are. For each group that it hosts: the incarnation of the storage, null until it is open,
-     * which replicas have had data, and what its log knows of each replica's acceptor.
+     * Returns the identity of this node's acceptors. For each hosted group, it contains the incarnation of the storage
+     * ({@code null} until it is open), the replicas that have had data, and what the log knows of each replica's
+     * acceptor.
      */
     @Hidden
     @GetMapping(NodeClient.IDENTITY)
@@ -182,8 +183,8 @@ final class AcceptorController {
     }
 
     /**
-     * What a leader asks of an acceptor: to accept votes that the leader relays, phase 1, phase 2, the seal before a FORGET, and
-     * pages of what is held and not known as finished.
+     * Handles a leader's requests to an acceptor: accepting relayed votes, Paxos phases 1 and 2, the seal that precedes
+     * a FORGET, and paging through the stored transactions that are not known to be finished.
      */
     @Hidden
     @PostMapping({
@@ -213,7 +214,7 @@ final class AcceptorController {
         return read("requests", calls.requests(), (json, field) -> AcceptorJson.request(path, json));
     }
 
-    /** Votes that an acceptor accepted, for the leader. */
+    /** Receives, on behalf of the leader, an acceptor's report of the votes that it has accepted. */
     @Hidden
     @PostMapping(AcceptorJson.REPORTS)
     @ResponseStatus(HttpStatus.NO_CONTENT)
@@ -229,7 +230,7 @@ final class AcceptorController {
         }
     }
 
-    // Both
+    // Shared helpers
 
     private static AcceptorId addressed(@Nullable String acceptor, @Nullable String incarnation) {
         if (acceptor == null || acceptor.isEmpty()) {
@@ -245,7 +246,9 @@ final class AcceptorController {
         }
     }
 
-    /** Reads each item of a list, which is told the name of its field; one that is wrong ends the request. */
+    /**
+     * Converts each item of a list, passing its field name to the reader. An invalid item rejects the whole request.
+     */
     private static <F, T> List<T> read(String name, @Nullable List<F> items, BiFunction<F, String, T> reader) {
         if (items == null) {
             throw RefusedRequestException.ofField(name, "is missing");
@@ -270,7 +273,10 @@ final class AcceptorController {
         return read;
     }
 
-    /** Parks the request's thread until all are answered; when one is not, what of it was recorded is not known. */
+    /**
+     * Blocks the request thread until all replies have arrived. If one fails or times out, it is unknown what the
+     * acceptor has persisted.
+     */
     private static List<AcceptorReply> await(Collection<CompletableFuture<AcceptorReply>> replies) {
         try {
             CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))

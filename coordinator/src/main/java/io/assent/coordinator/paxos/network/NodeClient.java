@@ -22,17 +22,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.stereotype.Component;
 
-/** Sends one request to another node, once, and brings the body of its answer. */
+/** Sends a request to another node, without retries, and returns the response body. */
 @Component
 public final class NodeClient implements DisposableBean {
     static final String IDENTITY = "/v1/acceptor";
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeClient.class);
 
-    /** The time for a whole answer. */
+    /** The timeout for a complete response. */
     static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** More than the promises of one batch take, each with as many participants as a transaction may have. */
+    /** The response size limit. It exceeds a full batch of promises, each with the maximum number of participants. */
     private static final long MOST_ANSWERED = 64L * 1024 * 1024;
 
     private static final int OK = 200;
@@ -56,14 +56,17 @@ public final class NodeClient implements DisposableBean {
     }
 
     /**
-     * Which replicas are known to have had data, by group, as a node's log tells; none when it does not answer in time.
-     * Never fails.
+     * Queries a node for the replicas that its logs know to have had data, by group. The future never fails, and yields
+     * an empty map if the node does not respond in time.
      */
     public CompletableFuture<Map<Integer, List<String>>> holders(String url) {
         return identity(url).thenApply(told -> told.map(IdentityForm::holders).orElse(Map.of()));
     }
 
-    /** Who the acceptors of a node are; nothing when it does not answer in time and readably. Never fails. */
+    /**
+     * Queries the identity of a node's acceptors. The future never fails, and yields empty if no valid response arrives
+     * in time.
+     */
     CompletableFuture<Optional<IdentityForm>> identity(String url) {
         return send(url, IDENTITY, HttpRequest.newBuilder())
                 .thenApply(body -> Optional.of(AcceptorJson.LENIENT.readValue(body, IdentityForm.class)))
@@ -73,7 +76,10 @@ public final class NodeClient implements DisposableBean {
                 });
     }
 
-    /** Fails when there is no answer of success in time; what it did is not known then. */
+    /**
+     * Posts a JSON body. The future fails if no successful response arrives in time. The request may then still have
+     * taken effect.
+     */
     public CompletableFuture<byte[]> post(String url, String path, byte[] body) {
         return send(
                 url,
@@ -93,7 +99,7 @@ public final class NodeClient implements DisposableBean {
             credentials.forNodes().ifPresent(value -> request.header("Authorization", value));
             CompletableFuture<HttpResponse<byte[]>> exchange =
                     http.sendAsync(request.build(), head -> new BoundedBody(MOST_ANSWERED));
-            // The client's own time limit ends with the headers; this one holds for the body too.
+            // The HTTP client's own timeout ends with the headers. This one also covers the body.
             return exchange.copy()
                     .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
                     .whenComplete((response, failure) -> {
