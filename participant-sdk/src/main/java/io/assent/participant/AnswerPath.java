@@ -1,11 +1,11 @@
 package io.assent.participant;
 
-/** What a caller tells of the path that the answer will take to it. */
+/** What a caller reports about the network path that the response will take back to it. */
 public enum AnswerPath {
-    /** Nothing: the caller does not know the rule, and may never see which branches an answer names. */
+    /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */
     UNTOLD,
-    /** No answer on it has carried the names of branches lately. */
+    /** No recent response on this path has carried branch headers. */
     UNPROVEN,
-    /** Answers on it have lately carried the names of branches, and the caller notices one that does not. */
+    /** Recent responses on this path have carried branch headers, and the caller detects a response without them. */
     PROVEN
 }

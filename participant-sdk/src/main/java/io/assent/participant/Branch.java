@@ -10,15 +10,18 @@ import org.springframework.core.annotation.AliasFor;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * The method, or every public method of the class, works in the branch of this service's participant: everything that it
- * does through the participant's {@code DataSource} commits or rolls back with the caller's distributed transaction, and
- * with nothing else. JPA, {@code JdbcTemplate} and {@code @Transactional} methods called from it join the branch.
+ * Runs the annotated method, or every public method of the annotated class, in this participant's branch of the
+ * caller's distributed transaction.
  *
- * <p>When the method throws, by Spring's rules for rollback, the whole branch is rolled back and the transaction can only
- * abort. Callbacks after commit run when the outcome of the distributed transaction is known, on another thread.
+ * <p>All work done through the participant's {@code DataSource} commits or rolls back only with that transaction. JPA,
+ * {@code JdbcTemplate} and {@code @Transactional} methods called from the method join the branch.
  *
- * <p>Keep {@code @Transactional} off the callers of such a method: a transaction that is already active would commit by
- * itself, so the call fails with an {@code IllegalTransactionStateException}.
+ * <p>If the method throws an exception that matches Spring's rollback rules, the whole branch is rolled back and the
+ * transaction can only abort. After-commit callbacks run on another thread, once the outcome of the distributed
+ * transaction is known.
+ *
+ * <p>Do not annotate the callers of such a method with {@code @Transactional}. An already active local transaction
+ * would commit independently, so the call fails with an {@code IllegalTransactionStateException}.
  */
 @Target({ElementType.METHOD, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)
@@ -26,29 +29,31 @@ import org.springframework.transaction.annotation.Isolation;
 @Documented
 public @interface Branch {
 
-    /** Short for {@link #transactionManager}. */
+    /** Alias for {@link #transactionManager}. */
     @AliasFor("transactionManager")
     String value() default "";
 
-    /** Bean name of the transaction manager to work with; the primary one by default. */
+    /** The bean name of the transaction manager to use. Defaults to the primary transaction manager. */
     @AliasFor("value")
     String transactionManager() default "";
 
-    /** What happens when the caller sent no transaction. */
+    /** The behavior when the caller sent no transaction. By default, the call is rejected. */
     BranchOutside outside() default BranchOutside.REFUSE;
 
     /**
-     * Whether the method only reads. A branch in which every method only read votes READ_ONLY: it costs no write, and
-     * its locks are gone before the outcome is known. One that wrote all the same votes NO.
+     * Whether the method only reads.
+     *
+     * <p>A branch in which all methods are read-only votes READ_ONLY, which requires no write and releases its locks
+     * before the outcome is known. If such a branch has modified data, it votes NO.
      */
     boolean readOnly() default false;
 
-    /** Isolation level of the branch; the first method that works in it decides. */
+    /** The isolation level of the branch. The first method that runs in the branch determines it. */
     Isolation isolation() default Isolation.DEFAULT;
 
-    /** Exceptions that roll back, besides unchecked ones and errors. */
+    /** Exception types that cause a rollback, in addition to unchecked exceptions and errors. */
     Class<? extends Throwable>[] rollbackFor() default {};
 
-    /** Exceptions that do not roll back. */
+    /** Exception types that do not cause a rollback. */
     Class<? extends Throwable>[] noRollbackFor() default {};
 }

@@ -25,18 +25,20 @@ import org.greenbytes.http.sfv.TokenItem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads the fields {@code Assent-Branch} and {@code Assent-Branches}: a List (RFC 9651) of participant ids
- * with parameters, so that several members, several field lines and lines that a proxy joined mean the same.
+ * Serializes and parses the {@code Assent-Branch}, {@code Assent-Branches} and {@code Assent-Waiting} headers.
+ *
+ * <p>Each is a structured List (RFC 9651) of participant ids with optional parameters. Several members on one line,
+ * several header lines, and lines joined by a proxy are therefore equivalent.
  */
 public final class BranchField {
 
-    /** An {@code Assent-Branch} list may be this long, in characters; a service that must answer more gives up. */
+    /** The maximum length of an {@code Assent-Branch} list in characters. A service that exceeds it gives up. */
     public static final int BRANCH_LIMIT = 6 * 1024;
 
-    /** An {@code Assent-Branches} list longer than this, in characters, is left out. */
+    /** The maximum length of an {@code Assent-Branches} list in characters. A longer list is omitted. */
     public static final int BRANCHES_LIMIT = 4 * 1024;
 
-    /** Ends a list that names all branches which the service knows; alone it says that there are none. */
+    /** Terminates a list of all branches known to the service. On its own, it means that there are none. */
     private static final String END = "end";
 
     /** The maximum length of the parameter {@code reason}, in characters. */
@@ -45,12 +47,13 @@ public final class BranchField {
     private BranchField() {}
 
     /**
-     * What an {@code Assent-Branch} field says.
+     * The parsed {@code Assent-Branch} header of a response.
      *
-     * @param members the members that it names, perhaps none
-     * @param ended whether the service closed the list, which it does only for a caller that sent {@code Assent-Path}:
-     *     it then answers every call with the field, and enlists the branches of an answer that may get lost
-     * @param refusal why a member voted NO, or null
+     * @param members the listed members, possibly none
+     * @param ended whether the list has the end marker. A service adds it only for a caller that sent
+     *     {@code Assent-Path}. It then includes the header in every response, and enlists the branches of a response
+     *     that may be lost
+     * @param refusal the reason why a member voted NO, or null
      */
     public record Answer(
             List<BranchMember> members,
@@ -61,12 +64,12 @@ public final class BranchField {
         }
     }
 
-    /** Appends the mark that ends the list. */
+    /** Appends the end marker to a header value. */
     public static String ended(String value) {
         return value.isEmpty() ? END : value + ", " + END;
     }
 
-    /** The value of {@code Assent-Branch} for these members; empty for none. */
+    /** Returns the value of {@code Assent-Branch} for the given members, or an empty string if there are none. */
     public static String write(List<BranchMember> members) {
         return write(members, null);
     }
@@ -135,18 +138,18 @@ public final class BranchField {
     }
 
     /**
-     * The members of all lines of an {@code Assent-Branch} field; parameters of unknown names are ignored.
+     * Parses the members from all lines of an {@code Assent-Branch} header. Unknown parameters are ignored.
      *
-     * @throws MalformedBranchFieldException when it is not such a list: the caller must abort
+     * @throws MalformedBranchFieldException if the header is malformed, in which case the caller must abort
      */
     public static List<BranchMember> read(List<String> lines) {
         return readAnswer(lines).members();
     }
 
     /**
-     * All lines of an {@code Assent-Branch} field, as {@link #read}, and whether the list was ended.
+     * Parses an {@code Assent-Branch} header like {@link #read}, including the end marker and the reason for a NO vote.
      *
-     * @throws MalformedBranchFieldException when it is not such a list: the caller must abort
+     * @throws MalformedBranchFieldException if the header is malformed, in which case the caller must abort
      */
     public static Answer readAnswer(List<String> lines) {
         List<BranchMember> members = new ArrayList<>();
@@ -200,7 +203,7 @@ public final class BranchField {
         return new BranchMember(member, seen == null ? 1 : seen);
     }
 
-    /** The value of a parameter, or null when it is not there; {@code kind} says its type in words. */
+    /** Returns a parameter's value, or null if it is absent. {@code kind} names the type in the error message. */
     private static <T> @Nullable T parameter(
             Parameters parameters, String key, Class<? extends Item<T>> type, String kind) {
         Item<?> item = parameters.get(key);
@@ -250,22 +253,25 @@ public final class BranchField {
     }
 
     /**
-     * The value of {@code Assent-Branches} that names these live branches and who holds them; empty when there are none or
-     * when they do not fit.
+     * Returns the value of {@code Assent-Branches} for the given live branches and the instances that hold them.
+     * Returns an empty string if there are none or the value would be too long.
      */
     public static String writeLive(List<LiveMember> branches) {
         return ifItFits(serialize(branches.stream().map(BranchField::liveItem)));
     }
 
-    /** The value of {@code Assent-Waiting} that names these participants; empty when there are none or they do not fit. */
+    /**
+     * Returns the value of {@code Assent-Waiting} for the given participants. Returns an empty string if there are none
+     * or the value would be too long.
+     */
     public static String writeParticipants(Set<String> participants) {
         return ifItFits(serialize(participants.stream().sorted().map(StringItem::valueOf)));
     }
 
     /**
-     * The participants that all lines of an {@code Assent-Waiting} field name.
+     * Parses the participant ids from all lines of an {@code Assent-Waiting} header.
      *
-     * @throws MalformedBranchFieldException when it is not such a list
+     * @throws MalformedBranchFieldException if the header is malformed
      */
     public static Set<String> readParticipants(List<String> lines) {
         return elements(lines).stream()
@@ -274,9 +280,9 @@ public final class BranchField {
     }
 
     /**
-     * The branches that all lines of an {@code Assent-Branches} field name; those without a token are left out.
+     * Parses the branches from all lines of an {@code Assent-Branches} header, skipping those without a token.
      *
-     * @throws MalformedBranchFieldException when it is not such a list
+     * @throws MalformedBranchFieldException if the header is malformed
      */
     public static List<LiveMember> readLive(List<String> lines) {
         List<LiveMember> branches = new ArrayList<>();

@@ -5,12 +5,12 @@ import io.assent.protocol.Vote;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member as an {@code Assent-Branch} field names it: which live branch of which participant a call touched.
+ * An entry of the {@code Assent-Branch} header, which identifies a live branch that a call has used.
  *
- * @param member the participant; its {@code calls} are those that the branch has executed, its vote the one given with
- *     them, or null
- * @param seen how many answers that named the participant this one stands for (rule L8), 1 or more; for a branch in
- *     which the service itself works without a call, its units of work count as answers
+ * @param member the participant, with the number of {@code calls} that its branch has executed and the vote, if any,
+ *     cast after those calls
+ * @param seen the number of responses naming the participant that this entry represents (rule L8), at least 1. If the
+ *     service works in its own branch without a call, each unit of work counts as a response
  */
 public record BranchMember(Member member, int seen) {
 
@@ -20,22 +20,22 @@ public record BranchMember(Member member, int seen) {
         }
     }
 
-    /** A member named by one answer. */
+    /** Creates an entry that represents a single response. */
     public static BranchMember of(Member member) {
         return new BranchMember(member, 1);
     }
 
-    /** The participant id. */
+    /** Returns the participant id. */
     public String participant() {
         return member.participant();
     }
 
-    /** The same member, for so many answers. */
+    /** Returns a copy with the given number of responses. */
     public BranchMember withSeen(int newSeen) {
         return new BranchMember(member, newSeen);
     }
 
-    /** The same member with this vote. */
+    /** Returns a copy with the given vote. */
     public BranchMember withVote(@Nullable Vote vote) {
         return new BranchMember(member.withVote(vote), seen);
     }

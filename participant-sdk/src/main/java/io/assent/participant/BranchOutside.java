@@ -1,9 +1,9 @@
 package io.assent.participant;
 
-/** What a method annotated with {@link Branch} does when its caller sent no distributed transaction. */
+/** The behavior of a {@link Branch} method when its caller sent no distributed transaction. */
 public enum BranchOutside {
-    /** It is refused with the problem {@code transaction-required} (HTTP status 428). */
+    /** Rejects the call with the problem {@code transaction-required} (HTTP status 428). */
     REFUSE,
-    /** It runs in an ordinary local transaction. */
+    /** Runs the method in an ordinary local transaction. */
     LOCAL
 }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionException;
 
 /**
- * A branch took no work, or could not keep it. Towards the caller it is the problem of its type, with that type's HTTP
- * status.
+ * Thrown when a branch rejects work or cannot keep it. The caller receives a problem response with the exception's
+ * problem type and that type's HTTP status.
  */
 public class BranchRefusedException extends TransactionException {
 
@@ -18,23 +18,23 @@ public class BranchRefusedException extends TransactionException {
     private final @Nullable URI holder;
 
     /**
-     * A refusal.
+     * Creates an exception that names no other instance.
      *
-     * @param type which problem it is
-     * @param transaction the transaction, or null when the caller sent none
-     * @param detail what to do next, for people
+     * @param type the problem type
+     * @param transaction the transaction, or null if the caller sent none
+     * @param detail a human-readable description of what to do next
      */
     public BranchRefusedException(ProblemType type, @Nullable TransactionId transaction, String detail) {
         this(type, transaction, detail, null);
     }
 
     /**
-     * A refusal that may name who would not refuse.
+     * Creates an exception that may name the instance that would accept the call.
      *
-     * @param type which problem it is
-     * @param transaction the transaction, or null when the caller sent none
-     * @param detail what to do next, for people
-     * @param holder scheme, host and port of the instance that holds the branch, or null when it is not known
+     * @param type the problem type
+     * @param transaction the transaction, or null if the caller sent none
+     * @param detail a human-readable description of what to do next
+     * @param holder the scheme, host and port of the instance that holds the branch, or null if unknown
      */
     public BranchRefusedException(
             ProblemType type, @Nullable TransactionId transaction, String detail, @Nullable URI holder) {
@@ -44,17 +44,17 @@ public class BranchRefusedException extends TransactionException {
         this.holder = holder;
     }
 
-    /** Which problem it is. */
+    /** Returns the problem type. */
     public ProblemType type() {
         return type;
     }
 
-    /** The transaction; empty when the caller sent none. */
+    /** Returns the transaction, or empty if the caller sent none. */
     public Optional<TransactionId> transaction() {
         return Optional.ofNullable(transaction);
     }
 
-    /** Scheme, host and port of the instance that holds the branch, where another one does and it is known. */
+    /** Returns the scheme, host and port of the other instance that holds the branch, if one is known. */
     public Optional<URI> holder() {
         return Optional.ofNullable(holder);
     }

@@ -4,35 +4,39 @@ import io.assent.protocol.TransactionId;
 import java.util.Set;
 
 /**
- * A resource that takes part in distributed transactions: a database, files, a cache. One resource is one participant
- * id, and has at most one branch in a transaction. Safe for use by several threads.
+ * A resource, such as a database, a file store or a cache, that takes part in distributed transactions.
+ *
+ * <p>A resource has one participant id and at most one branch per transaction. Implementations must be thread-safe.
  */
 public interface BranchResource {
 
-    /** The participant id that names this resource. */
+    /** Returns the participant id of this resource. */
     String participant();
 
-    /** Whether a commit and the row that proves it are one atomic write, so that a one-phase commit can be proved. */
+    /**
+     * Returns whether a commit and the row that proves it are written atomically, which makes a one-phase commit
+     * verifiable.
+     */
     boolean onePhase();
 
-    /** How many branches can be live at once. */
+    /** Returns the maximum number of concurrent live branches. */
     int capacity();
 
-    /** The branch of this transaction. Nothing is opened and nothing is read. */
+    /** Returns a handle for the branch of the given transaction, without opening or reading anything. */
     ResourceBranch branch(TransactionId transaction);
 
     /**
-     * The transactions whose branch the resource lists as prepared.
+     * Returns the transactions whose branches the resource lists as prepared.
      *
-     * @throws org.springframework.dao.DataAccessException when it cannot be asked now
+     * @throws org.springframework.dao.DataAccessException if the resource cannot be queried at the moment
      */
     Set<TransactionId> prepared();
 
     /**
-     * Lets go of what is remembered of the transactions at or below this horizon, except of branches still prepared.
+     * Deletes the records of transactions at or below the given horizon, except those whose branch is still prepared.
      *
-     * @param horizon upper bound of forgotten ids, 40 characters
-     * @throws org.springframework.dao.DataAccessException when that is not possible now
+     * @param horizon the upper bound of forgotten ids, 40 characters long
+     * @throws org.springframework.dao.DataAccessException if the records cannot be deleted at the moment
      */
     void forget(String horizon);
 }

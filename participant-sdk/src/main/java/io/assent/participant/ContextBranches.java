@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What one context of a transaction knows of its branches: those of this service, and those that the answers to its calls
- * have named. Safe for use by several threads.
+ * Tracks the branches known to one transaction context: this service's own, and those reported in the responses to its
+ * calls. This class is thread-safe.
  */
 final class ContextBranches {
 
@@ -19,9 +19,9 @@ final class ContextBranches {
     private final Map<String, Map<String, LiveMember>> liveByHost = new TreeMap<>();
 
     /**
-     * Notes branches in which work was done.
+     * Records branches in which work was done.
      *
-     * @return why the transaction can only abort now, if it can
+     * @return the reason why the transaction must now abort, or empty if it can still commit
      */
     synchronized Optional<AbortReason> note(List<BranchMember> members) {
         Optional<AbortReason> first = Optional.empty();
@@ -36,7 +36,7 @@ final class ContextBranches {
         return first;
     }
 
-    /** Notes which live branches there are at a host. */
+    /** Records the live branches at the given host. */
     synchronized void noteLive(String host, List<BranchMember> members) {
         Map<String, LiveMember> live = liveByHost.computeIfAbsent(host, h -> new TreeMap<>());
         for (BranchMember member : members) {
@@ -62,7 +62,7 @@ final class ContextBranches {
         return List.copyOf(own.values());
     }
 
-    /** This service's own and those that answers have named, one for each participant. */
+    /** Returns this service's own branches and those reported in responses, one per participant. */
     synchronized List<BranchMember> all() {
         SeenBranches all = new SeenBranches();
         own.values().forEach(all::add);
@@ -70,7 +70,7 @@ final class ContextBranches {
         return all.all();
     }
 
-    /** The members as they are handed over with the commit. */
+    /** Returns the members to send with the commit request. */
     synchronized List<Member> forCommit() {
         return seen.forCommit();
     }

@@ -15,30 +15,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators of this service's own configuration. Every call asks one after the other, the known leader first,
- * and again with a growing pause, until one of them answers or the deadline is over; an answer that a repetition could
- * change (no quorum, overloaded, not ready) is no answer. Calls block and may be made from any thread.
+ * A client for the coordinators that this service is configured to use.
  *
- * <p>Every method throws {@link CoordinatorRefusedException} when a coordinator refuses the request for good.
+ * <p>Each call tries the coordinators in turn, starting with the known leader, and retries with backoff until one
+ * responds or the deadline expires. A transient error (no quorum, overloaded, not ready) does not count as a response.
+ * Calls block and may be made from any thread.
+ *
+ * <p>Every request throws {@link CoordinatorRefusedException} if a coordinator rejects it permanently.
  */
 public interface CoordinatorClient {
 
-    /** Base URLs of the configured coordinators, without a slash at the end; never empty. */
+    /** Returns the base URLs of the configured coordinators, without a trailing slash. Never empty. */
     List<URI> coordinators();
 
     /**
-     * Base URLs of all coordinators that may be asked, without a slash at the end: those configured, and the nodes that
-     * these have named.
+     * Returns the base URLs of all coordinators that may be contacted, without a trailing slash. These are the
+     * configured coordinators and the nodes that they have reported.
      */
     default List<URI> nodes() {
         return coordinators();
     }
 
     /**
-     * Begins a transaction, without a key: a repetition may begin a second one, which nobody uses and which ends by its
-     * own deadline.
+     * Begins a transaction without an idempotency key. A retry may begin a second transaction, which remains unused and
+     * times out.
      *
-     * @throws CoordinatorUnavailableException when nobody answered in time
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
     TransactionId begin(BeginRequest request, Deadline until);
 
@@ -62,71 +64,73 @@ public interface CoordinatorClient {
     }
 
     /**
-     * Enlists a branch before it works.
+     * Enlists a branch before it does any work.
      *
-     * @throws CoordinatorUnavailableException when nobody answered in time
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
     BranchView enlist(TransactionId transaction, Member branch, Deadline until);
 
     /**
-     * Asks for commit and waits for every acknowledgement as long as the coordinator does.
+     * Requests commit, and waits for the branches' acknowledgements for as long as the coordinator does.
      *
-     * @param branches the whole set that the initiator saw, each with the answers seen in {@code calls} and the vote
-     *     handed over, or null
-     * @return the transaction; its outcome is COMMITTED
-     * @throws TransactionAbortedException when the outcome is abort
-     * @throws OutcomeUnknownException when nobody told the outcome in time, or it has been forgotten
+     * @param branches all branches that the initiator has seen, each with the number of responses seen in {@code calls}
+     *     and its early vote, if any
+     * @return the transaction, whose outcome is COMMITTED
+     * @throws TransactionAbortedException if the transaction aborted
+     * @throws OutcomeUnknownException if no coordinator reported the outcome in time, or it has been forgotten
      */
     TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until);
 
     /**
-     * Asks for abort.
+     * Requests abort.
      *
-     * @param message why, for people, or null
-     * @return ABORTED, or COMMITTED when that had been decided before
-     * @throws OutcomeUnknownException when nobody told the outcome in time, or it has been forgotten
+     * @param message a human-readable reason, or null
+     * @return ABORTED, or COMMITTED if commit had already been decided
+     * @throws OutcomeUnknownException if no coordinator reported the outcome in time, or it has been forgotten
      */
     Outcome abort(TransactionId transaction, @Nullable String message, Deadline until);
 
     /**
-     * Asks for abort, and names the branches that are known, so that each of them is told at once and lets its locks go.
-     * A client that does not pass them on leaves them to their time-out.
+     * Requests abort and lists the known branches, so that they are notified immediately and release their locks.
      *
-     * @param message why, for people, or null
-     * @param branches those that answers of calls have named; they need not be enlisted
-     * @return ABORTED, or COMMITTED when that had been decided before
-     * @throws OutcomeUnknownException when nobody told the outcome in time, or it has been forgotten
+     * <p>The default implementation ignores the branches, which leaves them to time out.
+     *
+     * @param message a human-readable reason, or null
+     * @param branches the branches reported in responses; they need not be enlisted
+     * @return ABORTED, or COMMITTED if commit had already been decided
+     * @throws OutcomeUnknownException if no coordinator reported the outcome in time, or it has been forgotten
      */
     default Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         return abort(transaction, message, until);
     }
 
     /**
-     * The state of a transaction, linearizable.
+     * Returns the state of a transaction. The read is linearizable.
      *
-     * @throws CoordinatorUnavailableException when nobody answered in time
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
     TransactionView get(TransactionId transaction, Deadline until);
 
     /**
-     * What branches have come to, for a participant that recovers.
+     * Looks up the outcomes of branches for a recovering participant.
      *
-     * @param branches at most 1,000
-     * @throws CoordinatorUnavailableException when nobody answered in time
+     * @param branches at most 1,000 branches
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
     LookupAnswer lookup(List<LookupRequest.Item> branches, Deadline until);
 
     /**
-     * The nodes and groups, as one coordinator sees them.
+     * Returns the nodes and groups of the cluster, as seen by one coordinator.
      *
-     * @throws CoordinatorUnavailableException when nobody answered in time
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
     ClusterView cluster(Deadline until);
 
     /**
-     * The public keys by which coordinators sign what they send to participants.
+     * Returns the public keys that verify the signatures on the coordinators' requests to participants.
      *
-     * @throws CoordinatorUnavailableException when nobody answered in time, or this client does not pass the question on
+     * @throws CoordinatorUnavailableException if no coordinator responded in time, or this client does not override
+     *     this method
      */
     default KeysView keys(Deadline until) {
         throw new CoordinatorUnavailableException(

@@ -5,18 +5,18 @@ import io.assent.protocol.api.ProblemView;
 import java.util.Optional;
 import org.springframework.transaction.TransactionSystemException;
 
-/** A coordinator refused a request for a reason that repeating it does not change; nothing happened because of it. */
+/** Thrown when a coordinator rejects a request permanently. The request had no effect, and a retry will not help. */
 public final class CoordinatorRefusedException extends TransactionSystemException {
 
     private final int status;
     private final ProblemView problem;
 
     /**
-     * A refusal.
+     * Creates an exception from a coordinator's problem response.
      *
-     * @param request what was asked, for people
+     * @param request a human-readable description of the request
      * @param status the HTTP status
-     * @param problem what the coordinator says
+     * @param problem the problem details of the response
      */
     public CoordinatorRefusedException(String request, int status, ProblemView problem) {
         super("The coordinator refused " + request + " with status " + status + " (" + problem.type() + "): "
@@ -25,17 +25,17 @@ public final class CoordinatorRefusedException extends TransactionSystemExceptio
         this.problem = problem;
     }
 
-    /** The HTTP status. */
+    /** Returns the HTTP status. */
     public int status() {
         return status;
     }
 
-    /** What the coordinator says. */
+    /** Returns the problem details of the response. */
     public ProblemView problem() {
         return problem;
     }
 
-    /** Its type, or nothing when it is not one of Assent's. */
+    /** Returns the problem type, or empty if it is not one of Assent's. */
     public Optional<ProblemType> type() {
         return ProblemType.ofUrn(problem.type());
     }

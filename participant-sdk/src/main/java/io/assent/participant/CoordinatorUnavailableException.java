@@ -4,15 +4,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.CannotCreateTransactionException;
 
 /**
- * No coordinator could be reached, or none was able to answer. Nothing was begun and nothing changed: it is safe to try
- * again.
+ * Thrown when no coordinator is reachable or able to serve the request. Nothing was begun or changed, so it is safe to
+ * retry.
  */
 public final class CoordinatorUnavailableException extends CannotCreateTransactionException {
 
     /**
-     * Nothing was begun.
+     * Creates the exception.
      *
-     * @param message who was asked, and what they answered
+     * @param message which coordinators were contacted, and how they responded
      * @param cause the last failure, or null
      */
     public CoordinatorUnavailableException(String message, @Nullable Throwable cause) {

@@ -4,12 +4,12 @@ import java.sql.Connection;
 import javax.sql.XAConnection;
 
 /**
- * Stands between a service and a database that cannot be used as it is: every connection of the service to it goes
- * through here. Safe for use by several threads.
+ * Wraps connections to a database that is not safe to use directly. Every connection of the service to that database
+ * goes through the guard. Implementations must be thread-safe.
  */
 public interface DatabaseGuard {
 
-    /** For a database that needs none. */
+    /** A guard that returns connections unchanged. */
     DatabaseGuard NONE = new DatabaseGuard() {
 
         @Override
@@ -23,9 +23,9 @@ public interface DatabaseGuard {
         }
     };
 
-    /** A proxy of this connection, which is to be used instead of it; {@code unwrap} leads to what is behind it. */
+    /** Returns a proxy to use in place of the given connection. Its {@code unwrap} method exposes the target. */
     Connection connection(Connection connection);
 
-    /** A proxy of this XA connection, whose connections and XA resource are guarded. */
+    /** Returns a proxy for the given XA connection that guards its connections and its XA resource. */
     XAConnection xaConnection(XAConnection connection);
 }

@@ -3,8 +3,8 @@ package io.assent.participant;
 import java.time.Duration;
 
 /**
- * A point in time by which something must be done, on this process's monotonic clock: changes of the wall clock do not
- * move it, and it means nothing to any other process.
+ * A deadline on this process's monotonic clock. It is unaffected by wall-clock changes and has no meaning in another
+ * process.
  */
 public final class Deadline {
 
@@ -15,25 +15,25 @@ public final class Deadline {
     }
 
     /**
-     * The deadline that is this far away.
+     * Returns a deadline that expires after the given duration.
      *
-     * @param time at most some years
+     * @param time the duration, at most a few years
      */
     public static Deadline in(Duration time) {
         return new Deadline(System.nanoTime() + time.toNanos());
     }
 
-    /** The deadline that is this much later. */
+    /** Returns a deadline that is later than this one by the given duration. */
     public Deadline plus(Duration time) {
         return new Deadline(nanoTime + time.toNanos());
     }
 
-    /** The time that is left, never negative. */
+    /** Returns the remaining time, which is never negative. */
     public Duration left() {
         return Duration.ofNanos(Math.max(0, nanoTime - System.nanoTime()));
     }
 
-    /** Whether no time is left. */
+    /** Returns whether the deadline has expired. */
     public boolean isOver() {
         return nanoTime - System.nanoTime() <= 0;
     }

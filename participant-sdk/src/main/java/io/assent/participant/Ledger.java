@@ -3,30 +3,32 @@ package io.assent.participant;
 import io.assent.protocol.TransactionId;
 
 /**
- * What a participant knows durably apart from its branches: the incarnations of groups that its own coordinators spoke
- * for, and the horizons below which transactions are forgotten. Safe for use by several threads.
+ * The durable state of a participant apart from its branches. It holds the group incarnations that the participant's
+ * own coordinators have confirmed, and the horizons up to which transactions are forgotten.
+ *
+ * <p>Implementations must be thread-safe.
  */
 public interface Ledger {
 
-    /** Whether the participant learned from its own coordinators of the incarnation in which this was begun. */
+    /** Returns whether the participant's own coordinators have confirmed the incarnation that began the transaction. */
     boolean knows(TransactionId transaction);
 
     /**
-     * Notes, durably, an incarnation that one of the participant's own coordinators spoke for.
+     * Persists an incarnation that one of the participant's own coordinators has confirmed.
      *
-     * @param incarnation the first 16 characters of its ids
-     * @return whether it is known now; false when it could not be written
+     * @param incarnation the first 16 characters of the incarnation's transaction ids
+     * @return whether the incarnation is now known; false if it could not be persisted
      */
     boolean learn(String incarnation);
 
-    /** Whether the transaction is at or below a horizon: finished everywhere, and forgotten. */
+    /** Returns whether the transaction is at or below a horizon, and thus finished everywhere and forgotten. */
     boolean isForgotten(TransactionId transaction);
 
     /**
-     * Notes a horizon, durably, if it is one and higher than the one before.
+     * Persists a horizon if it is well formed and higher than the previous one.
      *
-     * @param horizon upper bound of forgotten ids, 40 characters
-     * @return whether it was higher
+     * @param horizon the upper bound of forgotten ids, 40 characters long
+     * @return whether the horizon advanced
      */
     boolean advance(String horizon);
 }

@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * The branches in which a service works itself, as whoever begins a transaction or receives a call sees them. Services
- * that have a participant id provide one; {@link #NONE} stands for the others, where there is nothing to do.
+ * Gives the code that begins a transaction or receives a call access to the service's own branches.
+ *
+ * <p>A service with a participant id provides an implementation. Other services use {@link #NONE}.
  */
 public interface LocalBranches {
 
-    /** A service that has no participant id and hence no branch of its own. */
+    /** A no-op implementation for a service that has no participant id, and therefore no branch of its own. */
     LocalBranches NONE = new LocalBranches() {
         @Override
         public Scope enter(TransactionContext context) {
@@ -25,42 +26,44 @@ public interface LocalBranches {
         public void rollBack(TransactionContext context) {}
     };
 
-    /** Undoes on the same thread what {@link #enter} did. */
+    /** Reverts the effect of {@link #enter} when closed on the same thread. */
     @FunctionalInterface
     interface Scope extends TransactionContext.Scope {}
 
     /**
-     * Called on the thread that serves a request of a transaction: methods with {@code @Branch} may work in its branch.
+     * Allows {@code @Branch} methods to work in the transaction's branch. Called on the thread that serves a request of
+     * the transaction.
      *
-     * @param answered tells whether the answer of the request is under way, so that it can name no branch any more
+     * @param answered reports whether the response is already being sent, and so can no longer name a branch
      */
     default Scope enterRequest(TransactionContext context, BooleanSupplier answered) {
         return () -> {};
     }
 
     /**
-     * Called on the thread that is about to run the initiator's method, before anything of it runs: takes away what
-     * would let its work escape the branch, as a request-wide EntityManager.
+     * Sets up the current thread before the initiator's method runs on it. Suspends resources through which work could
+     * escape the branch, such as a request-scoped EntityManager.
      */
     Scope enter(TransactionContext context);
 
     /**
-     * Called on the thread that is about to run a method which joins a transaction. Where the thread may work in the
-     * transaction's branch already, all transactions of the method become part of it; elsewhere nothing changes.
+     * Sets up the current thread for a method that joins a transaction. If the thread may already work in the
+     * transaction's branch, all local transactions of the method become part of that branch. Otherwise this has no
+     * effect.
      */
     default Scope join(TransactionContext context) {
         return () -> {};
     }
 
     /**
-     * Ends the service's own work in the transaction and prepares it. Afterwards no more work is accepted.
+     * Ends and prepares the service's own work in the transaction. No further work is accepted afterwards.
      *
-     * @return one member for each branch that was touched, each with a vote, its calls, and in {@code seen} the units
-     *     of work that the service did in it without a call of its own; empty when nothing was touched. A failed
-     *     prepare is a member with the vote NO, not an exception
+     * @return one member for each branch used, or an empty list if there is none. Each has a vote, its call count and,
+     *     in {@code seen}, the number of units of work that the service ran in it without a call. A failed prepare is
+     *     reported as a NO vote, not as an exception
      */
     List<BranchMember> prepare(TransactionContext context);
 
-    /** Rolls the service's own work in the transaction back, prepared or not; does nothing when there is none. */
+    /** Rolls back the service's own work in the transaction, prepared or not. Does nothing if there is none. */
     void rollBack(TransactionContext context);
 }

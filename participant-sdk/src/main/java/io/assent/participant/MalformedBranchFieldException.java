@@ -2,7 +2,7 @@ package io.assent.participant;
 
 import org.jspecify.annotations.Nullable;
 
-/** An {@code Assent-Branch} or {@code Assent-Branches} field cannot be understood. */
+/** Thrown when an {@code Assent-Branch}, {@code Assent-Branches} or {@code Assent-Waiting} header is malformed. */
 public final class MalformedBranchFieldException extends IllegalArgumentException {
 
     MalformedBranchFieldException(String why, @Nullable Throwable cause) {

@@ -7,8 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionSystemException;
 
 /**
- * Commit was asked for, and no coordinator told the outcome in time. The transaction may have committed or aborted, or
- * may still do either: never repeat the work before the outcome is known.
+ * Thrown when commit or abort was requested but no coordinator reported the outcome in time.
+ *
+ * <p>The transaction may have committed or aborted, or may still do either. Never retry the work before the outcome is
+ * known.
  */
 public final class OutcomeUnknownException extends TransactionSystemException {
 
@@ -16,11 +18,11 @@ public final class OutcomeUnknownException extends TransactionSystemException {
     private final List<URI> howToAsk;
 
     /**
-     * The outcome of this transaction is not known.
+     * Creates the exception for the given transaction.
      *
      * @param transaction the transaction
-     * @param coordinators base URLs at which it can be asked for
-     * @param why what stood in the way
+     * @param coordinators the base URLs at which the outcome can be queried
+     * @param why the reason why the outcome is unknown
      * @param cause the last failure, or null
      */
     public OutcomeUnknownException(
@@ -45,12 +47,12 @@ public final class OutcomeUnknownException extends TransactionSystemException {
                 .toList();
     }
 
-    /** The transaction. */
+    /** Returns the transaction whose outcome is unknown. */
     public TransactionId transaction() {
         return transaction;
     }
 
-    /** URLs of which any answers a GET with the outcome. */
+    /** Returns URLs at which to query the outcome. A GET request to any one of them is sufficient. */
     public List<URI> howToAsk() {
         return howToAsk;
     }

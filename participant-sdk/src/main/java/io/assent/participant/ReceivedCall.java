@@ -10,16 +10,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What the propagation headers of a request say.
+ * The propagation headers of an incoming request.
  *
- * @param transaction the transaction in which the caller works
- * @param protocol the protocol it runs
- * @param timeLeft time that was left for it when the call was sent
- * @param prepareNow whether this is the last call to this service in the transaction, so that its branch is to be
- *     prepared before the answer
+ * @param transaction the caller's transaction
+ * @param protocol the transaction's commit protocol
+ * @param timeLeft the transaction's remaining time when the call was sent
+ * @param prepareNow whether this is the transaction's last call to this service, so that the branch must be prepared
+ *     before the response is sent
  * @param live the live branches that the caller knows at this service
- * @param waiting the participants whose branch is at work and waits, directly or not, for this call
- * @param path what the caller knows of the path that the answer will take
+ * @param waiting the participants whose active branch is waiting, directly or indirectly, for this call
+ * @param path what the caller knows about the path that the response will take
  */
 public record ReceivedCall(
         TransactionId transaction,
@@ -65,7 +65,7 @@ public record ReceivedCall(
                         LiveMember::participant, LiveMember::token, (first, duplicate) -> first));
     }
 
-    /** The live branch of this participant that the caller knows. */
+    /** Returns the given participant's live branch, if the caller knows one. */
     public Optional<LiveMember> live(String participant) {
         return live.stream()
                 .filter(branch -> branch.participant().equals(participant))

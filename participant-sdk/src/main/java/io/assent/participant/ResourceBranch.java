@@ -11,41 +11,42 @@ import java.util.Optional;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * One branch in its resource: the hand that carries out what the participant's role decides. No method throws; what is
- * not certain is reported as such. Called by one thread at a time; while a unit of work runs, only {@link #connection} and
- * {@link #isIntact} are called.
+ * Performs the operations on one branch in its resource, as decided by the participant's protocol role.
+ *
+ * <p>Failures and uncertain results are reported through return values, not exceptions. Only one thread calls an
+ * instance at a time. While a unit of work runs, only {@link #connection} and {@link #isIntact} are called.
  */
 public interface ResourceBranch {
 
     /**
-     * How work begins.
+     * The options for beginning work in a branch.
      *
-     * @param open whether to take a connection and start the branch on it; otherwise it is started
-     * @param insertRow whether to insert the row of the branch inside it (F2)
-     * @param isolation isolation level of the branch, counts when it is opened
-     * @param until until when a free connection is waited for
+     * @param open whether to acquire a connection and start the branch on it; false if the branch is already started
+     * @param insertRow whether to insert the branch's row as part of the branch (F2)
+     * @param isolation the isolation level, which applies only when the branch is opened
+     * @param until the deadline for acquiring a connection
      */
     record Opening(boolean open, boolean insertRow, Isolation isolation, Deadline until) {}
 
     /**
-     * Begins work.
+     * Begins work in the branch.
      *
-     * @return what kept it from beginning, in which case a branch opened by this call is closed again and left nothing;
-     *     empty when work may be done
+     * @return empty if work may proceed, otherwise the obstacle. In that case, a branch opened by this call has been
+     *     closed again and has left nothing behind
      */
     Optional<Obstacle> begin(Opening opening);
 
     /**
-     * The connection on which the branch works, for units of work: it never ends the branch, whatever is called on it.
+     * Returns the branch's connection for use by units of work. No call on the connection ends the branch.
      *
-     * @throws IllegalStateException when the branch is not open
+     * @throws IllegalStateException if the branch is not open
      */
     Connection connection();
 
-    /** Whether all work of the branch is still there: false when an error inside it undid more than one statement. */
+    /** Returns whether all work of the branch is intact; false if an error has undone more than one statement. */
     boolean isIntact();
 
-    /** Ends the branch and prepares it; keeps the connection where the engine needs it until the decision (P8). */
+    /** Ends and prepares the branch. Keeps the connection until the decision if the engine requires it (P8). */
     PrepareResult prepare();
 
     /** Returns the resource's message for the last failed {@link #prepare} or {@link #commitOnePhase}, if it gave one. */
@@ -53,29 +54,29 @@ public interface ResourceBranch {
         return Optional.empty();
     }
 
-    /** Commits the prepared branch. Returns whether the resource said that it did. */
+    /** Commits the prepared branch, and returns whether the resource confirmed the commit. */
     boolean commitPrepared();
 
-    /** Ends the live branch and commits it with its row. Returns whether the resource said that it did. */
+    /** Ends the live branch and commits it with its row. Returns whether the resource confirmed the commit. */
     boolean commitOnePhase();
 
-    /** Rolls back on the connection that this instance holds for the branch, if it holds one, and gives it back. */
+    /** Rolls back and releases the connection that this instance holds for the branch, if any. */
     void rollBackLive();
 
-    /** The same, and then rolls the prepared branch back by its id; that there is none is fine. */
+    /** Acts like {@link #rollBackLive}, and then rolls back the prepared branch by its id, if there is one. */
     void rollBack();
 
-    /** Inserts the tombstone (F3), durably, waiting for its key at most a second. */
+    /** Durably inserts the tombstone (F3), waiting at most one second for a lock on its key. */
     TombstoneResult writeTombstone();
 
     /**
-     * Writes down that the decision is commit (F4), durably; that it is written already is fine.
+     * Persists the commit decision (F4). Succeeds if the decision has already been persisted.
      *
-     * @param members the members of the decision, empty where they are not known
-     * @return whether it surely stands
+     * @param members the members of the decision, or an empty list if they are unknown
+     * @return whether the record is known to be durable
      */
     boolean writeKnown(List<Member> members);
 
-    /** Reads the facts: first whether the branch is prepared, then whether the decision is known, then its row. */
+    /** Reads, in this order, whether the branch is prepared, whether the decision is known, and the branch's row. */
     FactsRead readFacts();
 }

@@ -10,18 +10,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What the answers to business calls have told about the branches of one transaction (rule L8): for each participant
- * the latest word of its branch, and how many answers named it. Not safe for use by several threads.
+ * Accumulates the branches of one transaction that responses to business calls have reported (rule L8). For each
+ * participant, it keeps the latest report and the number of responses that named it. This class is not thread-safe.
  */
 final class SeenBranches {
 
     private final Map<String, BranchMember> byParticipant = new TreeMap<>();
 
     /**
-     * Notes the members of one answer.
+     * Records one member of a response.
      *
-     * @return why the transaction can only abort now, if it can: two endpoints or two tokens of one participant, or a
-     *     vote NO
+     * @return the reason why the transaction must now abort, if any: a NO vote, or two different endpoints or tokens
+     *     for one participant
      */
     Optional<String> add(BranchMember answer) {
         BranchMember before = byParticipant.get(answer.participant());
@@ -45,19 +45,19 @@ final class SeenBranches {
         return refused ? merged.withVote(Vote.NO) : merged;
     }
 
-    /** Whether the first word about the branch is later than the second: answers may overtake each other. */
+    /** Returns whether the first report is more recent than the second. Responses may arrive out of order. */
     private static boolean isLater(Member one, Member other) {
         return one.calls() != null && other.calls() != null && one.calls() > other.calls();
     }
 
-    /** The members as they are passed on to the caller of this service. */
+    /** Returns the members to report to this service's caller. */
     List<BranchMember> all() {
         return new ArrayList<>(byParticipant.values());
     }
 
     /**
-     * The members as they are handed over with the commit: {@code calls} is the number of answers seen, and a vote is
-     * there only if its branch had executed exactly so many calls when it gave it (NO always).
+     * Returns the members to send with the commit request, with {@code calls} set to the number of responses seen. A
+     * vote is included only if it is NO, or if the branch had executed exactly that many calls when it voted.
      */
     List<Member> forCommit() {
         return byParticipant.values().stream().map(SeenBranches::handedOver).toList();

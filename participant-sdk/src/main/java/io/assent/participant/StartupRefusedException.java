@@ -1,22 +1,22 @@
 package io.assent.participant;
 
-/** The service must not start with these settings, or with this database. */
+/** Thrown to fail startup when the service's configuration or database is unsuitable. */
 public final class StartupRefusedException extends RuntimeException {
 
     private final String action;
 
     /**
-     * A refusal.
+     * Creates the exception.
      *
-     * @param description what is wrong, a sentence
-     * @param action what to do about it, a sentence
+     * @param description a sentence that describes the problem
+     * @param action a sentence that describes the remedy
      */
     public StartupRefusedException(String description, String action) {
         super(description);
         this.action = action;
     }
 
-    /** What to do about it. */
+    /** Returns the suggested remedy. */
     public String action() {
         return action;
     }

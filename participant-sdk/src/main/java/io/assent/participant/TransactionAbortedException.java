@@ -5,28 +5,31 @@ import io.assent.protocol.TransactionId;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.UnexpectedRollbackException;
 
-/** Commit was asked for, and the transaction aborted: nothing of it remains anywhere, and it may be tried anew. */
+/**
+ * Thrown when a transaction that was expected to commit has aborted. None of its work takes effect, so it is safe to
+ * retry in a new transaction.
+ */
 public final class TransactionAbortedException extends UnexpectedRollbackException {
 
     private final @Nullable TransactionId transaction;
     private final AbortReason reason;
 
     /**
-     * The transaction aborted.
+     * Creates an exception without a cause.
      *
-     * @param transaction its id, or null when it was never begun
-     * @param reason why, as far as it is known
+     * @param transaction the transaction id, or null if the transaction was never begun
+     * @param reason the reason for the abort, as far as it is known
      */
     public TransactionAbortedException(@Nullable TransactionId transaction, AbortReason reason) {
         this(transaction, reason, null);
     }
 
     /**
-     * The transaction aborted because of another failure.
+     * Creates an exception for an abort that another failure caused.
      *
-     * @param transaction its id, or null when it was never begun
-     * @param reason why, as far as it is known
-     * @param cause what failed, or null
+     * @param transaction the transaction id, or null if the transaction was never begun
+     * @param reason the reason for the abort, as far as it is known
+     * @param cause the underlying failure, or null
      */
     public TransactionAbortedException(
             @Nullable TransactionId transaction, AbortReason reason, @Nullable Throwable cause) {
@@ -52,17 +55,17 @@ public final class TransactionAbortedException extends UnexpectedRollbackExcepti
         return text.toString();
     }
 
-    /** The transaction, or null when it was never begun. */
+    /** Returns the transaction id, or null if the transaction was never begun. */
     public @Nullable TransactionId transaction() {
         return transaction;
     }
 
-    /** Why it aborted. */
+    /** Returns the reason for the abort. */
     public AbortReason reason() {
         return reason;
     }
 
-    /** The participant that caused it, or null when it was none. */
+    /** Returns the id of the participant that caused the abort, or null if no participant did. */
     public @Nullable String branch() {
         return reason.branch();
     }

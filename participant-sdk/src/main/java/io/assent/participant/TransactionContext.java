@@ -23,23 +23,25 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * The transaction in which the current thread works: one that this service begins, or one that came with a request.
- * Bound to a thread by {@link #bind}; it travels to other threads with Micrometer's context propagation. One request of
- * a transaction has one context, and so has one initiator's method. Safe for use by several threads.
+ * The distributed transaction in which the current thread works, either initiated by this service or received with a
+ * request.
+ *
+ * <p>Each incoming request and each invocation of an initiating method has its own context. It is bound to a thread by
+ * {@link #bind}, and propagated to other threads by Micrometer's context propagation. This class is thread-safe.
  */
 public final class TransactionContext {
 
-    // The one thing here that outlives an object: like Spring's own transaction it belongs to the thread.
+    // The only static state. Like Spring's own transaction, the context belongs to the thread.
     private static final ThreadLocal<@Nullable TransactionContext> CURRENT = new ThreadLocal<>();
 
-    /** Takes a binding away on the thread that made it. */
+    /** A binding that must be closed on the thread that created it. */
     @FunctionalInterface
     public interface Scope extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** Begins the transaction: called at most once with success. */
+    /** A callback that begins the transaction. It is not called again once it has succeeded. */
     @FunctionalInterface
     public interface Begin extends Supplier<TransactionId> {}
 
@@ -77,18 +79,18 @@ public final class TransactionContext {
     }
 
     /**
-     * A transaction that this service begins when its id is first needed.
+     * Creates the context of a transaction that this service begins lazily, when the id is first needed.
      *
-     * @param timeout of the transaction, counted from its begin
-     * @param repeatableCalls whether a call that ended without an answer may be repeated, or left, without harm
-     * @param begin begins it at the coordinators; may block and may fail
+     * @param timeout the transaction timeout, counted from when the transaction begins
+     * @param repeatableCalls whether a call that received no response can safely be retried or ignored
+     * @param begin begins the transaction at the coordinators; may block or fail
      */
     public static TransactionContext initiated(
             Protocol protocol, Duration timeout, boolean repeatableCalls, Begin begin) {
         return new TransactionContext(protocol, timeout, repeatableCalls, begin, null);
     }
 
-    /** The transaction that a request carries; its time starts to run now. */
+    /** Creates the context of a transaction received with a request. Its remaining time is counted from now. */
     public static TransactionContext received(ReceivedCall call) {
         TransactionContext context = new TransactionContext(call.protocol(), call.timeLeft(), false, null, call);
         context.id = call.transaction();
@@ -96,12 +98,12 @@ public final class TransactionContext {
         return context;
     }
 
-    /** The context of the current thread, or null when it works in no transaction. */
+    /** Returns the context of the current thread, or null if the thread is not in a distributed transaction. */
     public static @Nullable TransactionContext current() {
         return CURRENT.get();
     }
 
-    /** Makes this the context of the current thread until the scope is closed; then the one before is there again. */
+    /** Binds this context to the current thread. Closing the returned scope restores the previous context. */
     public Scope bind() {
         TransactionContext before = CURRENT.get();
         CURRENT.set(this);
@@ -116,17 +118,17 @@ public final class TransactionContext {
         }
     }
 
-    /** The protocol that the transaction runs. */
+    /** Returns the transaction's commit protocol. */
     public Protocol protocol() {
         return protocol;
     }
 
     /**
-     * The transaction's id. The first call in a transaction that this service initiates begins it, and blocks
-     * meanwhile.
+     * Returns the transaction id. If this service initiates the transaction, the first call begins it and blocks until
+     * it has begun.
      *
-     * @throws CoordinatorUnavailableException when it could not be begun
-     * @throws IllegalTransactionStateException when the initiator's method has ended
+     * @throws CoordinatorUnavailableException if the transaction could not be begun
+     * @throws IllegalTransactionStateException if the initiating method has finished
      */
     public TransactionId id() {
         requireNotEnded();
@@ -160,73 +162,76 @@ public final class TransactionContext {
         }
     }
 
-    /** The transaction's id if it has been begun. */
+    /** Returns the transaction id, or empty if the transaction has not begun. */
     public Optional<TransactionId> idIfBegun() {
         return Optional.ofNullable(id);
     }
 
-    /** Whether this service begins the transaction, rather than having received it with a request. */
+    /** Returns whether this service initiates the transaction, rather than having received it with a request. */
     public boolean isInitiated() {
         return call == null;
     }
 
-    /** What the request's headers said; empty in a transaction that this service initiates. */
+    /** Returns the request's propagation headers, or empty if this service initiates the transaction. */
     public Optional<ReceivedCall> receivedCall() {
         return Optional.ofNullable(call);
     }
 
-    /** The deadline; that of a transaction not yet begun moves along with the time. */
+    /** Returns the transaction's deadline. Until the transaction has begun, this is the full timeout from now. */
     public Deadline deadline() {
         Deadline known = deadline;
         return known != null ? known : Deadline.in(timeout);
     }
 
-    /** The time that is left, never negative; the whole time-out while it has not been begun. */
+    /** Returns the remaining time, which is never negative. Until the transaction has begun, this is the timeout. */
     public Duration timeLeft() {
         return deadline().left();
     }
 
-    /** Whether a call that ended without an answer leaves the transaction as it was. */
+    /** Returns whether the transaction can still commit after a call has received no response. */
     public boolean repeatableCalls() {
         return repeatableCalls;
     }
 
     /**
-     * Makes the transaction one that can only abort. The first reason stays.
+     * Marks the transaction rollback-only. Only the first reason is kept.
      *
-     * @param why for people; it becomes the abort's reason
+     * @param why a human-readable message, which becomes the reason for the abort
      */
     public synchronized void setRollbackOnly(String why) {
         deliberate = deliberate || rollbackOnly == null;
         setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, why));
     }
 
-    /** Makes the transaction one that can only abort. The first reason stays. */
+    /** Marks the transaction rollback-only. Only the first reason is kept. */
     public synchronized void setRollbackOnly(AbortReason reason) {
         if (rollbackOnly == null) {
             rollbackOnly = reason;
         }
     }
 
-    /** Whether the transaction can only abort, as far as this context knows. */
+    /** Returns whether this context has been marked rollback-only. */
     public boolean isRollbackOnly() {
         return rollbackOnly != null;
     }
 
-    /** Why the transaction can only abort; empty when it can still commit. */
+    /** Returns the reason why the transaction is rollback-only, or empty if it can still commit. */
     public Optional<AbortReason> rollbackOnlyReason() {
         return Optional.ofNullable(rollbackOnly);
     }
 
     /**
-     * Whether the transaction was made rollback-only by the very method that began it, with
-     * {@link #setRollbackOnly(String)}, so that its abort surprises nobody.
+     * Returns whether the initiating method itself marked the transaction rollback-only, through
+     * {@link #setRollbackOnly(String)}. The abort is then expected.
      */
     public boolean isRollbackDeliberate() {
         return deliberate;
     }
 
-    /** Marks work that joins the transaction: if it makes it rollback-only, whoever began it must be told. */
+    /**
+     * Opens a scope for work that joins the transaction. If that work marks the transaction rollback-only, the rollback
+     * does not count as deliberate, so the initiator is notified of it.
+     */
     public Scope join() {
         boolean before = isRollbackOnly();
         Thread thread = Thread.currentThread();
@@ -244,17 +249,23 @@ public final class TransactionContext {
         return joined.contains(Thread.currentThread());
     }
 
-    /** Notes that a local transaction has begun in the branch of this participant: it waits for calls made from now on. */
+    /**
+     * Records that a local transaction has begun in the given participant's branch. The branch counts as waiting for
+     * any call made from now on.
+     */
     public void workBegan(String participant) {
         working.add(participant);
     }
 
-    /** Notes that the local transaction in the branch of this participant has ended. */
+    /** Records that the local transaction in the given participant's branch has ended. */
     public void workEnded(String participant) {
         working.remove(participant);
     }
 
-    /** The participants whose branch is at work here, or at a caller, and cannot go on before a call made now is over. */
+    /**
+     * Returns the participants, here or at an upstream caller, whose active branch cannot continue until a call made
+     * now has completed.
+     */
     public Set<String> waiting() {
         Set<String> all = new TreeSet<>(working);
         if (call != null) {
@@ -264,43 +275,44 @@ public final class TransactionContext {
     }
 
     /**
-     * Notes an answer to a business call.
+     * Records the response to a business call.
      *
-     * @param host scheme and authority that the call was addressed to
-     * @param members what its {@code Assent-Branch} field names
+     * @param host the scheme and authority to which the call was sent
+     * @param members the members of the response's {@code Assent-Branch} header
      */
     public void answered(String host, List<BranchMember> members) {
         branches.note(members).ifPresent(this::setRollbackOnly);
         branches.noteLive(host, members);
     }
 
-    /** Notes the branches in which the initiating service worked itself. */
+    /** Records the branches in which the initiating service itself has worked. */
     public void workedLocally(List<BranchMember> members) {
         branches.note(members).ifPresent(this::setRollbackOnly);
     }
 
-    /** Token by participant id of the branches that answers from this host have named. */
+    /** Returns the tokens, by participant id, of the branches reported in responses from the given host. */
     public Map<String, String> tokensAt(String host) {
         return liveAt(host).stream().collect(Collectors.toMap(LiveMember::participant, LiveMember::token));
     }
 
-    /** The live branches that answers from this host have named. */
+    /** Returns the live branches reported in responses from the given host. */
     public List<LiveMember> liveAt(String host) {
         return branches.liveAt(host);
     }
 
     /**
-     * Notes what this request is to answer about a branch of this service; replaces what was noted for the same
-     * participant before.
+     * Records one of this service's own branches for the response to the current request. Replaces any earlier entry
+     * for the same participant.
      */
     public void reportOwn(BranchMember member) {
         branches.noteOwn(member);
     }
 
     /**
-     * The members that the answer to this request must name: this service's own and those of the answers that it
-     * received while it served the request, one for each participant. When the transaction is rollback-only, the first
-     * of them has the vote NO, which makes the initiator abort.
+     * Returns the members that the response to the current request must list, one per participant. These are this
+     * service's own branches and those reported in the responses that it received while serving the request.
+     *
+     * <p>If the transaction is rollback-only, the first member has a NO vote, which makes the initiator abort.
      */
     public List<BranchMember> answerMembers() {
         List<BranchMember> members = branches.all();
@@ -310,27 +322,27 @@ public final class TransactionContext {
         return members;
     }
 
-    /** This service's own members of {@link #answerMembers}, as they were noted. */
+    /** Returns this service's own members of {@link #answerMembers}, as they were recorded. */
     public List<BranchMember> ownMembers() {
         return branches.own();
     }
 
     /**
-     * Has something done once on the request's thread when the answer to the request is about to be written, the last
-     * moment for {@link #reportOwn}.
+     * Registers an action to run once on the request thread, just before the response is written. That is the last
+     * opportunity to call {@link #reportOwn}.
      */
     public void beforeAnswer(Runnable action) {
         beforeAnswer.add(action);
     }
 
-    /** Does what was to be done before the answer, each thing once. */
+    /** Runs each action registered with {@link #beforeAnswer} once. */
     public void prepareAnswer() {
         runAll(beforeAnswer);
     }
 
     /**
-     * Has something done when this service has heard that the transaction committed; equal actions are done once. In a
-     * transaction that came with a request it never is: another service decides over that.
+     * Registers an action to run when this service learns that the transaction has committed. Equal actions run only
+     * once. Actions never run in a received transaction, because another service completes it.
      */
     public synchronized void afterCommit(Runnable action) {
         if (!afterCommit.contains(action)) {
@@ -338,7 +350,7 @@ public final class TransactionContext {
         }
     }
 
-    /** The transaction has committed: does what was to be done then. */
+    /** Runs the actions registered with {@link #afterCommit}. Called once the transaction has committed. */
     public void committed() {
         runAll(afterCommit);
     }
@@ -349,7 +361,7 @@ public final class TransactionContext {
         }
     }
 
-    /** The members that the initiator hands over with the commit, with votes where their protocol takes them early. */
+    /** Returns the members to send with the commit request, including early votes if the protocol accepts them. */
     public List<Member> commitMembers() {
         List<Member> members = branches.forCommit();
         return protocol.allowsShortcuts()
@@ -357,7 +369,7 @@ public final class TransactionContext {
                 : members.stream().map(TransactionContext::withoutPromise).toList();
     }
 
-    /** Who has rolled back tells so in any protocol; what promises to commit is PREPARE's to ask for. */
+    /** Removes any vote but NO. Every protocol accepts an early NO, but other votes must be requested by PREPARE. */
     private static Member withoutPromise(Member member) {
         return member.vote() == Vote.NO ? member : member.withVote(null);
     }

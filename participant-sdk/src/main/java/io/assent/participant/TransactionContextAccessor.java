@@ -3,7 +3,7 @@ package io.assent.participant;
 import io.micrometer.context.ThreadLocalAccessor;
 import org.jspecify.annotations.Nullable;
 
-/** Lets Micrometer's context propagation carry the {@link TransactionContext} to other threads. */
+/** Enables Micrometer's context propagation to propagate the {@link TransactionContext} to other threads. */
 public final class TransactionContextAccessor implements ThreadLocalAccessor<TransactionContext> {
 
     /** The key of the context in a snapshot. */

@@ -3,19 +3,19 @@ package io.assent.participant;
 import org.springframework.core.NestedRuntimeException;
 
 /**
- * Work inside a distributed transaction would have committed outside of any branch of it, whatever the outcome. Nothing
- * of that work was done.
+ * Thrown when work inside a distributed transaction would commit outside its branches, regardless of the outcome. None
+ * of that work has been done.
  *
- * <p>Not a {@code TransactionException}: Spring takes one of those for a failure of the commit itself, and when it comes
- * from a callback before the commit, the callbacks before completion are left out; what they would have unbound from the
- * thread would meet the next request that the thread serves.
+ * <p>This is deliberately not a {@code TransactionException}, which Spring treats as a failure of the commit itself. If
+ * a before-commit callback throws one, Spring skips the before-completion callbacks. The resources that those would
+ * have unbound then leak into the next request on the same thread.
  */
 public class WorkOutsideBranchException extends NestedRuntimeException {
 
     /**
-     * Such work was refused.
+     * Creates the exception.
      *
-     * @param message what was refused, and what to do about it
+     * @param message a description of the rejected work and the remedy
      */
     public WorkOutsideBranchException(String message) {
         super(message);
