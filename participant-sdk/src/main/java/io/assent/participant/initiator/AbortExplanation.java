@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds to the reason of an abort what the coordinators cannot know: which answers this service has seen, and what may
- * have kept the others from it.
+ * Adds details to an abort reason that the coordinators cannot know: which responses this service has seen, and why it
+ * may have missed others.
  */
 final class AbortExplanation {
 
@@ -26,12 +26,12 @@ final class AbortExplanation {
     private static final String REMEDY = "Have gateways pass on response headers that begin with Assent-, and keep the"
             + " HTTP client from following redirects and repeating calls by itself";
 
-    /** Enough for one answer; the abort itself waits for the explanation. */
+    /** Long enough for one response, but short, because reporting the abort waits for the explanation. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private AbortExplanation() {}
 
-    /** The same abort, explained as far as the answers seen in this context tell. */
+    /** Returns the exception with an explanation added, if the responses seen in the context provide one. */
     static TransactionAbortedException explain(
             TransactionAbortedException abort, TransactionContext context, CoordinatorClient coordinators) {
         List<BranchMember> seen = context.answerMembers();
@@ -45,7 +45,7 @@ final class AbortExplanation {
                 abort.transaction(), new AbortReason(reason.code(), reason.branch(), message));
     }
 
-    /** The reason with the branch that was enlisted and not seen, where the coordinator does not name it. */
+    /** Adds the enlisted but unseen branch to a mismatch reason in which the coordinator named no branch. */
     private static AbortReason named(
             TransactionAbortedException abort, List<BranchMember> seen, CoordinatorClient coordinators) {
         AbortReason reason = abort.reason();

@@ -8,9 +8,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs code in a distributed transaction, in the manner of Spring's {@code TransactionTemplate}: it commits when the
- * callback returns, and aborts when it throws or calls {@link TransactionContext#setRollbackOnly(String)}. Immutable:
- * the {@code with} methods make another template.
+ * Executes a callback in a distributed transaction, like Spring's {@code TransactionTemplate}.
+ *
+ * <p>The transaction commits when the callback returns. It aborts if the callback throws an exception or calls
+ * {@link TransactionContext#setRollbackOnly(String)}.
+ *
+ * <p>This class is immutable. The {@code with} methods return a new template.
  */
 public final class DistributedTransactionTemplate {
 
@@ -18,15 +21,15 @@ public final class DistributedTransactionTemplate {
     private final TransactionSettings settings;
     private final @Nullable IdempotencyKey key;
 
-    /** What runs in the transaction. */
+    /** A callback that runs in a distributed transaction. */
     @FunctionalInterface
     public interface Callback<T extends @Nullable Object> {
 
-        /** Does the work; whatever it throws aborts the transaction. */
+        /** Performs the work. Any exception aborts the transaction. */
         T doInTransaction(TransactionContext context);
     }
 
-    /** A template for TWO_PHASE transactions with the default time-out. */
+    /** Creates a template for TWO_PHASE transactions with the default timeout. */
     public DistributedTransactionTemplate(DistributedTransactions transactions) {
         this(
                 transactions,
@@ -47,27 +50,27 @@ public final class DistributedTransactionTemplate {
         this.settings = settings;
     }
 
-    /** The same template for transactions of this protocol. */
+    /** Returns a template that uses the given commit protocol. */
     public DistributedTransactionTemplate withProtocol(Protocol protocol) {
         return with(settings.name(), protocol, settings.timeout(), settings.propagation(), settings.repeatableCalls());
     }
 
-    /** The same template with this time-out, 100 ms to 24 h. */
+    /** Returns a template that uses the given timeout, which must be from 100 ms to 24 h. */
     public DistributedTransactionTemplate withTimeout(Duration timeout) {
         return with(settings.name(), settings.protocol(), timeout, settings.propagation(), settings.repeatableCalls());
     }
 
-    /** The same template for transactions of this name, for people. */
+    /** Returns a template that gives its transactions this human-readable name. */
     public DistributedTransactionTemplate withName(String name) {
         return with(name, settings.protocol(), settings.timeout(), settings.propagation(), settings.repeatableCalls());
     }
 
-    /** The same template with this propagation. */
+    /** Returns a template that uses the given propagation behavior. */
     public DistributedTransactionTemplate withPropagation(Propagation propagation) {
         return with(settings.name(), settings.protocol(), settings.timeout(), propagation, settings.repeatableCalls());
     }
 
-    /** The same template for work whose calls may be repeated, or left without an answer, without harm. */
+    /** Returns a template for work whose calls can safely be retried or left without a response. */
     public DistributedTransactionTemplate withRepeatableCalls() {
         return with(settings.name(), settings.protocol(), settings.timeout(), settings.propagation(), true);
     }
@@ -102,11 +105,12 @@ public final class DistributedTransactionTemplate {
     }
 
     /**
-     * Runs the callback in a transaction.
+     * Executes the callback in a transaction and returns its result.
      *
-     * @throws io.assent.participant.TransactionAbortedException when it aborted although the callback returned
-     * @throws io.assent.participant.OutcomeUnknownException when nobody told the outcome in time
-     * @throws io.assent.participant.CoordinatorUnavailableException when nothing was begun
+     * @throws io.assent.participant.TransactionAbortedException if the transaction aborted although the callback
+     *     returned normally
+     * @throws io.assent.participant.OutcomeUnknownException if no coordinator reported the outcome in time
+     * @throws io.assent.participant.CoordinatorUnavailableException if the transaction could not be begun
      */
     public <T extends @Nullable Object> T execute(Callback<T> callback) {
         try {
@@ -114,12 +118,15 @@ public final class DistributedTransactionTemplate {
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {
-            // Only code that evades the compiler's check can throw this out of a callback.
+            // Reached only if the callback throws an undeclared checked exception.
             throw new UndeclaredThrowableException(e);
         }
     }
 
-    /** Runs a callback that returns nothing; otherwise as {@link #execute}. */
+    /**
+     * Executes a callback that has no result, like {@link #execute}. Returns normally if a transaction with the same
+     * idempotency key has already committed.
+     */
     public void executeWithoutResult(Consumer<TransactionContext> callback) {
         try {
             transactions.runWithoutResult(settings, key, context -> {

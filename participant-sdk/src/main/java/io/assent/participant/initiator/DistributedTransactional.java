@@ -9,13 +9,16 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs a method in a distributed transaction, by the conventions of Spring's {@code @Transactional}. The transaction
- * begins with the first outgoing call or the first local work; it commits when the method returns and aborts when it
- * throws something that the rollback rules name. Only the method that begins it commits it.
+ * Runs a method in a distributed transaction, following the conventions of Spring's {@code @Transactional}.
  *
- * <p>A method that began the transaction throws {@link io.assent.participant.TransactionAbortedException} when it
- * aborted although the method returned, {@link io.assent.participant.OutcomeUnknownException} when nobody told the
- * outcome in time, and {@link io.assent.participant.CoordinatorUnavailableException} when nothing was begun.
+ * <p>The transaction begins with the first outgoing call or the first local work. It commits when the method returns,
+ * and aborts if the method throws an exception that matches the rollback rules. Only the method that begins a
+ * transaction commits it.
+ *
+ * <p>That method throws {@link io.assent.participant.TransactionAbortedException} if the transaction aborted although
+ * the method returned normally, {@link io.assent.participant.OutcomeUnknownException} if no coordinator reported the
+ * outcome in time, and {@link io.assent.participant.CoordinatorUnavailableException} if the transaction could not be
+ * begun.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
@@ -23,30 +26,32 @@ import java.lang.annotation.Target;
 @Documented
 public @interface DistributedTransactional {
 
-    /** The commit protocol of a transaction that begins here. */
+    /** The commit protocol. Applies only if this method begins the transaction. */
     Protocol protocol() default Protocol.TWO_PHASE;
 
     /**
-     * Time-out of a transaction that begins here, counted from its begin: {@code 30s} or {@code PT30S}, 100 ms to 24 h;
-     * may be a placeholder. Empty: {@code assent.initiator.timeout}.
+     * The timeout, counted from when the transaction begins. Applies only if this method begins the transaction.
+     *
+     * <p>Accepts a duration from 100 ms to 24 h, such as {@code 30s} or {@code PT30S}, or a property placeholder.
+     * Defaults to {@code assent.initiator.timeout}.
      */
     String timeout() default "";
 
-    /** What the transaction does, for people, at most 128 characters; empty: class and method. */
+    /** A human-readable transaction name of at most 128 characters. Defaults to the class and method name. */
     String name() default "";
 
-    /** What to do about a transaction that is there already. */
+    /** The propagation behavior, which determines how an existing transaction is treated. */
     Propagation propagation() default Propagation.REQUIRED;
 
-    /** Exceptions that abort, besides unchecked exceptions and errors. */
+    /** Exception types that abort the transaction, in addition to unchecked exceptions and errors. */
     Class<? extends Throwable>[] rollbackFor() default {};
 
-    /** Exceptions that do not abort. */
+    /** Exception types that do not abort the transaction. */
     Class<? extends Throwable>[] noRollbackFor() default {};
 
     /**
-     * Whether every call made in the transaction may be repeated, or left without an answer, without harm. Otherwise a
-     * call that ended without an answer makes the transaction one that can only abort.
+     * Whether every call in the transaction can safely be retried or left without a response. If false, a call that
+     * receives no response marks the transaction rollback-only.
      */
     boolean repeatableCalls() default false;
 

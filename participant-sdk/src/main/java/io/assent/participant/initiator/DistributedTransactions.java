@@ -23,7 +23,7 @@ public final class DistributedTransactions {
     @FunctionalInterface
     public interface Work<T extends @Nullable Object> {
 
-        /** Does the work in this transaction. */
+        /** Performs the work in the given transaction. */
         T run(TransactionContext context) throws Throwable;
     }
 

@@ -26,14 +26,14 @@ import org.springframework.util.backoff.ExponentialBackOff;
  */
 final class KeyedTransactions {
 
-    /** Each retry walks through all earlier attempts. */
+    /** Limits the attempts per key, because each retry checks all earlier attempts. */
     static final int MAX_ATTEMPTS = 100;
 
     private static final String FINGERPRINT_LABEL = "assent.fingerprint";
     private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
 
-    /** A transaction that nobody completes aborts at its deadline, which takes the coordinator a moment. */
+    /** Extra time for the coordinator to abort an abandoned transaction after its deadline. */
     private static final Duration GRACE = Duration.ofSeconds(2);
 
     private final CoordinatorClient coordinators;

@@ -1,11 +1,11 @@
 package io.assent.participant.initiator;
 
-/** What a method does about the transaction in which it is called; the words are those of Spring's own enum. */
+/** Determines how a method treats an existing distributed transaction. The names match Spring's own enum. */
 public enum Propagation {
-    /** Joins the transaction in the thread or in the request; begins one when there is none. */
+    /** Joins the transaction of the current thread or request, or begins one if there is none. */
     REQUIRED,
-    /** Begins a transaction of its own; one that is there waits meanwhile and does not notice. */
+    /** Always begins a new transaction. An existing transaction is suspended and is not affected. */
     REQUIRES_NEW,
-    /** Joins the transaction in the thread or in the request; fails when there is none. */
+    /** Joins the transaction of the current thread or request, and fails if there is none. */
     MANDATORY
 }

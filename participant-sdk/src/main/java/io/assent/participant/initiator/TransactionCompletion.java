@@ -54,7 +54,7 @@ final class TransactionCompletion {
         this.context = context;
     }
 
-    /** Ends a transaction whose work threw this exception. */
+    /** Completes a transaction whose work threw the given exception. */
     void complete(Predicate<Throwable> rollbackOn, Throwable failure) {
         try {
             if (rollbackOn.test(failure)) {
@@ -68,7 +68,7 @@ final class TransactionCompletion {
         }
     }
 
-    /** Ends a transaction whose work did not fail. */
+    /** Completes a transaction whose work did not fail. */
     void complete() {
         beforeCommit();
         beforeCompletion();
@@ -167,7 +167,8 @@ final class TransactionCompletion {
             local.rollBack(context);
             throw AbortExplanation.explain(e, context, coordinators);
         } catch (CoordinatorRefusedException e) {
-            // An earlier attempt may have been obeyed though its answer was lost: only the outcome tells.
+            // An earlier attempt may have succeeded although its response was lost. Only the outcome shows whether it
+            // did.
             Outcome outcome =
                     coordinators.abort(transaction, "the commit request was refused", context.commitMembers(), until);
             if (outcome == Outcome.ABORTED) {
@@ -201,7 +202,10 @@ final class TransactionCompletion {
         }
     }
 
-    /** Whoever knows the id may have asked for commit. What that request did not name is rolled back (L2). */
+    /**
+     * Creates the exception for a commit that another client requested, as any client that knows the id can. Branches
+     * that its request did not list are rolled back (L2).
+     */
     private RuntimeException committedByAnother(TransactionId transaction, @Nullable TransactionView decided) {
         List<String> worked =
                 context.answerMembers().stream().map(BranchMember::participant).toList();
@@ -224,7 +228,7 @@ final class TransactionCompletion {
                 new IllegalStateException("Transaction " + transaction + " " + outcome + ", " + how));
     }
 
-    /** Aborts as well as it can: what is not reached ends by the transaction's own deadline. */
+    /** Aborts on a best-effort basis. Anything that cannot be reached aborts when the transaction times out. */
     private void abort(@Nullable String message) {
         beforeCompletion();
         try {

@@ -2,7 +2,7 @@ package io.assent.participant.initiator;
 
 import org.jspecify.annotations.Nullable;
 
-/** Runs work in a transaction, by the contract of {@link DistributedTransactions}. */
+/** A strategy for running work in a transaction, with the contract of {@link DistributedTransactions}. */
 interface TransactionRunner {
 
     <T extends @Nullable Object> T run(

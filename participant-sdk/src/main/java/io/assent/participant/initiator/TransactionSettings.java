@@ -5,14 +5,14 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
- * How a piece of work runs in a distributed transaction.
+ * The settings with which work runs in a distributed transaction.
  *
- * @param name what it does, for people
- * @param protocol the commit protocol of a transaction that begins here
- * @param timeout of a transaction that begins here, 100 ms to 24 h
- * @param propagation what to do about a transaction that is there already
- * @param repeatableCalls whether calls may be repeated, or left without an answer, without harm
- * @param rollbackOn which failures of the work abort
+ * @param name a human-readable name for the work
+ * @param protocol the commit protocol of a new transaction
+ * @param timeout the timeout of a new transaction, from 100 ms to 24 h
+ * @param propagation how an existing transaction is treated
+ * @param repeatableCalls whether calls can safely be retried or left without a response
+ * @param rollbackOn selects the exceptions that abort the transaction
  */
 public record TransactionSettings(
         String name,
@@ -22,18 +22,18 @@ public record TransactionSettings(
         boolean repeatableCalls,
         Predicate<Throwable> rollbackOn) {
 
-    /** The shortest time-out that the coordinators accept. */
+    /** The shortest timeout that the coordinators accept. */
     public static final Duration SHORTEST = Duration.ofMillis(100);
 
-    /** The longest time-out that the coordinators accept. */
+    /** The longest timeout that the coordinators accept. */
     public static final Duration LONGEST = Duration.ofHours(24);
 
     private static final int NAME_LIMIT = 128;
 
     /**
-     * Checks the time-out and shortens the name where it is too long.
+     * Validates the timeout, and truncates a long name to its last 128 characters.
      *
-     * @throws IllegalArgumentException when the time-out is out of its range
+     * @throws IllegalArgumentException if the timeout is out of range
      */
     public TransactionSettings {
         if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
@@ -42,7 +42,7 @@ public record TransactionSettings(
         name = name.length() > NAME_LIMIT ? name.substring(name.length() - NAME_LIMIT) : name;
     }
 
-    /** Spring's default rule: unchecked exceptions and errors abort, checked exceptions do not. */
+    /** Applies Spring's default rollback rule: unchecked exceptions and errors abort, checked exceptions do not. */
     public static boolean isUnchecked(Throwable failure) {
         return failure instanceof RuntimeException || failure instanceof Error;
     }
