@@ -15,141 +15,145 @@ import javax.transaction.xa.XAResource;
 import javax.transaction.xa.Xid;
 
 /**
- * What differs between database engines, as far as branches are concerned. One object for each database of a service; safe
- * for use by several threads.
+ * Encapsulates the differences between database engines that affect branches. There is one instance for each database
+ * of a service, and it must be thread-safe.
  *
- * <p>Another engine is added by an implementation with a constructor without parameters, named under
- * {@code io.assent.participant.facts.Dialect} in a file {@code META-INF/spring.factories}, and a script with the tables of
- * a participant, {@code io/assent/participant/schema/[name].sql}. Later ones in the class path's order do not replace
- * earlier ones: {@link #isFor} must be true for one engine only. What an engine must be able to do: keep a branch that XA
- * has prepared when the process that prepared it dies, and show in {@code recover} what is prepared.
+ * <p>To add an engine, implement this interface with a no-argument constructor and register the class under
+ * {@code io.assent.participant.facts.Dialect} in {@code META-INF/spring.factories}. Provide the script that creates the
+ * participant's tables as {@code io/assent/participant/schema/[name].sql}. A dialect later on the class path does not
+ * replace an earlier one, so {@link #isFor} must match only one engine.
+ *
+ * <p>The engine must keep a prepared XA branch when the process that prepared it dies, and must list prepared branches
+ * in {@code recover}.
  */
 public interface Dialect {
 
-    /** What the database does with a prepared branch whose connection is closed, and who may end it. */
+    /** How the database treats a prepared branch when its connection closes, and which connection may complete it. */
     enum Prepared {
-        /** Closing the connection rolls the branch back: it is kept open until the decision (rule P8). */
+        /** Closing the connection rolls the branch back, so it is kept open until the decision (rule P8). */
         LOST_WITH_CONNECTION,
-        /** The branch outlives its connection, but as long as that is open no other one can end it. */
+        /** The branch outlives its connection, but no other connection can complete it while that one is open. */
         BOUND_TO_CONNECTION,
-        /** Any connection of the same user may end the branch: the one that prepared it is free at once. */
+        /** Any connection of the same user can complete the branch, so the preparing one is released immediately. */
         FREE
     }
 
-    /** Tells whether a branch is over. */
+    /** A callback that checks whether a branch has ended. */
     @FunctionalInterface
     interface Ended {
-        /** Whether the row of the branch is seen, which nobody sees before the branch has ended. */
+        /** Returns whether the branch's row is visible, which it never is before the branch has ended. */
         boolean isSeen(Xid branch) throws SQLException;
     }
 
-    /** Name of the engine, in lower case: also that of its script under {@code io/assent/participant/schema}. */
+    /** Returns the engine's lowercase name, which also names its script in {@code io/assent/participant/schema}. */
     String name();
 
-    /** Engine and versions, for people: {@code "PostgreSQL 13 and later"}. */
+    /** Returns a description of the engine and its supported versions, such as {@code "PostgreSQL 13 and later"}. */
     String versions();
 
-    /** Whether this is the engine, in whatever version. */
+    /** Returns whether the database runs this dialect's engine, in any version. */
     boolean isFor(DatabaseMetaData database) throws SQLException;
 
     /**
-     * Checks version, settings and rights on which branches rely, and changes what it may change itself. Once at start.
+     * Checks the version, settings and permissions that branches rely on, and adjusts those that the dialect may
+     * change. Called once at startup.
      *
-     * @param branches how many branches may be live at once at this instance
-     * @throws io.assent.participant.StartupRefusedException when branches would not be safe, or could not be prepared
+     * @param branches the maximum number of concurrent live branches at this instance
+     * @throws io.assent.participant.StartupRefusedException if branches would be unsafe or could not be prepared
      */
     void makeReady(Connection connection, int branches) throws SQLException;
 
     /**
-     * Checks the settings that every new connection applies: they must not undo what {@link #makeReady} has done.
+     * Checks that the settings in the JDBC URL, which every new connection applies, do not undo {@link #makeReady}.
      *
-     * @throws io.assent.participant.StartupRefusedException when they would
+     * @throws io.assent.participant.StartupRefusedException if they do
      */
     default void checkUrl(String url) {}
 
-    /** What becomes of a prepared branch without its connection. */
+    /** Returns how a prepared branch depends on its connection. */
     Prepared prepared();
 
-    /** What everything of this service goes through that may change the database. */
+    /** Returns the guard for all operations of this service that may modify the database. */
     default DatabaseGuard guard() {
         return DatabaseGuard.NONE;
     }
 
     /**
-     * Runs an INSERT in the open transaction of this connection, which may have to wait for a lock. Later statements wait
-     * as long as they did before. A commit of the transaction is durable when it returns.
+     * Executes an INSERT with a lock timeout in the connection's open transaction. Later statements keep their previous
+     * lock timeout. A commit of the transaction must be durable when it returns.
      *
-     * @param atMost how long it may wait; rounded up where the engine knows whole seconds only
-     * @param values of its parameters
-     * @throws SQLException the error of the INSERT itself, never that of a statement after it; the transaction need not be
-     *     usable then
+     * @param atMost the lock timeout, rounded up if the engine supports only whole seconds
+     * @param values the values of the statement's parameters
+     * @throws SQLException the error of the INSERT itself, never that of a later statement. The transaction may be
+     *     unusable afterwards
      */
     void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException;
 
-    /** Whether a row with the same key is there, committed. */
+    /** Returns whether the failure means that a committed row with the same key exists. */
     boolean isDuplicateKey(SQLException failure);
 
-    /** Whether a lock was not free in time, or waiting for it would have been a deadlock. */
+    /** Returns whether the failure is a lock timeout or a deadlock. */
     boolean isLockTimeout(SQLException failure);
 
     /**
-     * Whether {@link #hasUncommittedChanges} can be answered, exactly and at once. Otherwise every branch has its row, also
-     * one that only reads, and none leaves with READ_ONLY.
+     * Returns whether {@link #hasUncommittedChanges} gives an exact and immediate result. If it does not, every branch
+     * inserts its row, even one that only reads, and no branch votes READ_ONLY.
      */
     default boolean knowsUncommittedChanges() {
         return true;
     }
 
     /**
-     * Whether the transaction of this connection has changed something that is not committed yet. It tells a branch that
-     * only read from one that wrote, and one that is whole from one that a statement committed implicitly. An engine that
-     * does not know must refuse such statements in a branch.
+     * Returns whether the connection's transaction has uncommitted changes.
+     *
+     * <p>This distinguishes a branch that only read from one that wrote, and detects that a statement has committed a
+     * branch implicitly. If the engine cannot provide this information, it must reject such statements in a branch.
      */
     boolean hasUncommittedChanges(Connection connection) throws SQLException;
 
     /**
-     * Whether a query after an INSERT, the first statement of its transaction, sees all that others had committed when the
-     * INSERT ended.
+     * Returns whether, in a transaction that starts with an INSERT, a subsequent query sees everything that other
+     * transactions had committed when the INSERT finished.
      *
-     * @param isolation a constant of {@link Connection}
+     * @param isolation an isolation level constant of {@link Connection}
      */
     default boolean seesLatest(int isolation) {
         return isolation <= Connection.TRANSACTION_READ_COMMITTED;
     }
 
     /**
-     * Whether the driver reads the whole result of a query into memory, whatever fetch size is set, as long as the connection
-     * is in auto-commit mode, and XA does not change that mode.
+     * Returns whether auto-commit must be switched off explicitly. This is the case if the driver ignores the fetch
+     * size and buffers whole result sets in auto-commit mode, and XA does not change that mode.
      */
     default boolean needsAutoCommitOff() {
         return false;
     }
 
     /**
-     * Sets a savepoint in a branch. Drivers may refuse {@link Connection#setSavepoint()} there.
+     * Sets a savepoint in a branch, where drivers may reject {@link Connection#setSavepoint()}.
      *
-     * @param name a plain identifier, used once in the branch
+     * @param name a plain identifier that is unique within the branch
      */
     default void setSavepoint(Connection branch, String name) throws SQLException {
         execute(branch, "SAVEPOINT " + name);
     }
 
-    /** Undoes what the branch did after the savepoint. */
+    /** Rolls the branch back to the savepoint. */
     default void rollBackTo(Connection branch, String name) throws SQLException {
         execute(branch, "ROLLBACK TO SAVEPOINT " + name);
     }
 
-    /** Drops the savepoint. */
+    /** Releases the savepoint. */
     default void releaseSavepoint(Connection branch, String name) throws SQLException {
         execute(branch, "RELEASE SAVEPOINT " + name);
     }
 
     /**
-     * Lists prepared branches.
+     * Lists the prepared branches.
      *
-     * @param resource of a connection without a branch
-     * @param wanted which names count; the database may list those of other programs
-     * @param ended tells which branches are over
+     * @param resource the XA resource of a connection that has no branch
+     * @param wanted selects the relevant XIDs, because the database may also list those of other applications
+     * @param ended checks whether a branch has ended
      */
     default List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
             throws XAException, SQLException {
@@ -159,10 +163,10 @@ public interface Dialect {
     }
 
     /**
-     * Rolls a branch back that another connection has prepared.
+     * Rolls back a branch that another connection has prepared.
      *
-     * @param resource of a connection without a branch
-     * @throws XAException when it did not, also because there is no such branch
+     * @param resource the XA resource of a connection that has no branch
+     * @throws XAException if the rollback failed or the branch does not exist
      */
     default void rollBackPrepared(XAResource resource, Xid branch) throws XAException {
         resource.rollback(branch);

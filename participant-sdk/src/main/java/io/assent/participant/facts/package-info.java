@@ -1,4 +1,4 @@
-/** For users: what a database engine must be able to do for branches to live in it. */
+/** For users: the extension point that adds support for a database engine. */
 @NullMarked
 package io.assent.participant.facts;
 
