@@ -15,16 +15,18 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * Tells whether coordinators answer this service, and how long its oldest branch has been in doubt. It says what is known
- * and waits for nobody. Where nothing was heard for a while it has the coordinators asked, and tells the next time.
+ * Reports whether the coordinators respond to this service, and how long its oldest branch has been in doubt.
  *
- * <p>Without coordinators the status is UNKNOWN, never DOWN: the service can still do all that needs no distributed
- * transaction, and DOWN would make the health of the whole application 503, by which balancers and orchestrators take
- * every instance out at once.
+ * <p>The indicator never blocks. If the last contact is stale, it probes the coordinators in the background, and a
+ * later check reports the result.
+ *
+ * <p>If no coordinator responds, the status is UNKNOWN rather than DOWN, because the service can still do work that
+ * needs no distributed transaction. DOWN would make the application's health endpoint return 503, and load balancers
+ * and orchestrators would remove all instances at once.
  */
 final class AssentHealth implements HealthIndicator {
 
-    /** What was heard in this time counts, so that a service that works with its coordinators never asks for this. */
+    /** How long a contact remains valid. A service that uses its coordinators regularly never has to probe them. */
     static final Duration FRESH = Duration.ofSeconds(30);
 
     private static final Duration PATIENCE = Duration.ofSeconds(5);
@@ -36,10 +38,10 @@ final class AssentHealth implements HealthIndicator {
     private final AtomicBoolean asking = new AtomicBoolean();
 
     /**
-     * The health of a service.
+     * Creates the indicator.
      *
-     * @param oldestInDoubt gives the age of the oldest doubt, nothing where the service has no participant
-     * @param fresh how long what was heard counts
+     * @param oldestInDoubt supplies the longest time in doubt, or empty if the service is not a participant
+     * @param fresh how long a contact remains valid
      */
     AssentHealth(RestCoordinatorClient coordinators, Supplier<Optional<Duration>> oldestInDoubt, Duration fresh) {
         this.coordinators = coordinators;

@@ -14,7 +14,7 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** Adds {@code assent} to the health of an application that has Actuator. */
+/** Adds the {@code assent} health component to an application that uses Actuator. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, ParticipantAutoConfiguration.class})
 @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
 @ConditionalOnBean(RestCoordinatorClient.class)
@@ -22,8 +22,8 @@ import org.springframework.context.annotation.Bean;
 public final class AssentHealthAutoConfiguration {
 
     /**
-     * Its name is what Boot makes {@code assent} of. An application may have put something around the client, which then
-     * does not tell what was heard.
+     * Creates the indicator, from whose bean name Spring Boot derives the component name {@code assent}. If the
+     * application wraps the client, the last contact is not available and the status is UNKNOWN.
      */
     @Bean
     @ConditionalOnMissingBean(name = "assentHealthIndicator")

@@ -2,17 +2,17 @@ package io.assent.participant.autoconfigure;
 
 import java.net.URI;
 
-/** Checks the base URLs of services in settings. */
+/** Validates base URLs in configuration properties. */
 final class BaseUrls {
 
     private BaseUrls() {}
 
     /**
-     * Checks one.
+     * Checks that the URL is a valid HTTP or HTTPS base URL.
      *
-     * @param property full name of the setting
-     * @param service whose URL it is, as in "a coordinator"
-     * @throws IllegalArgumentException with a sentence when it is none
+     * @param property the full name of the property
+     * @param service the kind of service for the error message, such as "a coordinator"
+     * @throws IllegalArgumentException if the URL is not valid
      */
     static void check(String property, URI url, String service) {
         String authority = url.getRawAuthority();

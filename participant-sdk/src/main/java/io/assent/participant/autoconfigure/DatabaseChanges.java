@@ -5,23 +5,23 @@ import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 
 /**
- * What changes the application's tables at start: Flyway, Liquibase, scripts.
+ * The database initializers that change the application's tables at startup, such as Flyway, Liquibase and scripts.
  *
- * @param initializers names of its beans
+ * @param initializers the bean names of the initializers
  */
 record DatabaseChanges(List<String> initializers) {
 
-    /** Name of the bean after which all of it happens. */
+    /** The name of the bean that is created before any initializer runs. */
     static final String AFTER = "assentOldBranches";
 
-    /** Branches of an earlier run are being ended, if there are any. */
+    /** Marks that recovery has started for any branches left by an earlier run. */
     record Recovering() {}
 
     DatabaseChanges(Set<String> initializers) {
         this(initializers.stream().filter(name -> !name.equals(AFTER)).toList());
     }
 
-    /** Makes the changes now: Flyway refuses a new database in which it finds tables of others. */
+    /** Runs the initializers now, because Flyway rejects a new database that already contains other tables. */
     void make(ConfigurableBeanFactory beans) {
         for (String initializer : initializers) {
             if (!beans.isCurrentlyInCreation(initializer)) {

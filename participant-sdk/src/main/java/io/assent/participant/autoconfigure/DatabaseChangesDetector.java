@@ -5,7 +5,9 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializerDetector;
 import org.springframework.core.Ordered;
 
-/** Puts the recovery of old branches before all that changes the database at start, by Spring Boot's own order of such beans. */
+/**
+ * Orders the recovery of old branches before all database initializers, using Spring Boot's own initializer ordering.
+ */
 final class DatabaseChangesDetector implements DatabaseInitializerDetector {
 
     @Override

@@ -12,10 +12,12 @@ import org.springframework.boot.web.server.autoconfigure.ServerProperties;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.ApplicationListener;
 
-/** The URL of the participant's endpoint: as configured, or where the web server listens once it does. */
+/**
+ * Provides the URL of the participant's endpoint, from the configuration or from the web server once it has started.
+ */
 final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent> {
 
-    /** Where nobody answers: in a test without a web server no coordinator can send anything. */
+    /** An unreachable placeholder for tests without a web server, where no coordinator can send requests. */
     private static final String NOWHERE = "http://127.0.0.1:1";
 
     private static final Logger LOG = LoggerFactory.getLogger(EndpointUrl.class);
@@ -25,10 +27,10 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     private volatile @Nullable String known;
 
     /**
-     * An endpoint of this server.
+     * Creates the URL provider for the given server.
      *
-     * @param served whether there will be a web server; there is none in a test with mock requests
-     * @throws StartupRefusedException when the URL must be configured and is not, or leads past the application
+     * @param served whether a web server will run; false in a test with mock requests
+     * @throws StartupRefusedException if a URL is required but not configured, or lacks the context path
      */
     EndpointUrl(ServerProperties server, @Nullable URI configured, boolean served) {
         this.server = server;
@@ -47,7 +49,7 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
         }
     }
 
-    /** Something between may map another path to this one; a URL without any path leads past the application. */
+    /** Rejects a URL without a path if there is a context path. A different path only warns, as a proxy may map it. */
     private void requireContextPath(URI url) {
         String path = withoutEnd(Optional.ofNullable(url.getPath()).orElse(""));
         if (path.endsWith(contextPath())) {
@@ -75,13 +77,13 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
         return text.replaceAll("/+$", "");
     }
 
-    /** Whether only this machine can reach the server. */
+    /** Returns whether the server listens only on a loopback address. */
     boolean listensOnLoopback() {
         InetAddress address = server.getAddress();
         return address != null && address.isLoopbackAddress();
     }
 
-    /** The URL of the endpoint below this base URL. */
+    /** Returns the endpoint URL for the given base URL. */
     static String below(URI base) {
         return withoutEnd(base.toString()) + BranchEndpoint.PATH;
     }
@@ -101,9 +103,9 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     }
 
     /**
-     * The URL.
+     * Returns the endpoint URL.
      *
-     * @throws IllegalStateException while it is not known
+     * @throws IllegalStateException if the URL is not known yet
      */
     String get() {
         String url = known;

@@ -34,7 +34,7 @@ import org.springframework.util.function.SingletonSupplier;
 @Import({DistributedAdviceConfiguration.class, PropagationConfiguration.class})
 public final class InitiatorAutoConfiguration {
 
-    /** Just after Spring Security, so that a request that it refuses touches no transaction. */
+    /** Just after Spring Security, so that a request that it rejects does not affect any transaction. */
     static final int FILTER_ORDER = OrderedFilter.REQUEST_WRAPPER_FILTER_MAX_ORDER - 50;
 
     private static final Logger LOG = LoggerFactory.getLogger(InitiatorAutoConfiguration.class);
@@ -83,7 +83,7 @@ public final class InitiatorAutoConfiguration {
         return new PropagationInterceptor(propagator);
     }
 
-    /** Learns the nodes and the settings of the cluster once the service runs; nothing depends on its success. */
+    /** Fetches the cluster's nodes and settings in the background after startup. A failure is harmless. */
     @Bean
     ApplicationListener<ApplicationReadyEvent> assentClusterAtStart(
             CoordinatorClient coordinators, InitiatorProperties properties) {
@@ -96,7 +96,7 @@ public final class InitiatorAutoConfiguration {
         });
     }
 
-    /** Reads the headers of requests and writes those of answers. */
+    /** Registers the filter that reads transaction headers from requests and writes them to responses. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     static final class Propagation {
@@ -108,7 +108,7 @@ public final class InitiatorAutoConfiguration {
                     coordinators,
                     properties.initiator().timeout(),
                     SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE))));
-            registration.setName("assentTransactionFilter"); // Else an application's own could take its place.
+            registration.setName("assentTransactionFilter"); // Avoids a name clash with application filters.
             registration.setOrder(FILTER_ORDER);
             return registration;
         }

@@ -6,9 +6,10 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Has this process ask for the addresses of hosts again after some seconds. The JDK keeps them for half a minute, in which
- * a coordinator that has moved, as containers do, would not be found. It reads the setting once, with the first name that
- * it looks up, so that this must come early. A setting that is there already stays.
+ * Shortens the JVM's DNS cache lifetime to five seconds, unless it is already configured.
+ *
+ * <p>By default, the JDK caches addresses for 30 seconds, during which a coordinator that has moved, as containers do,
+ * would be unreachable. This must run early, because the JDK reads the setting only once, on the first lookup.
  */
 public final class InitiatorHostNames implements EnvironmentPostProcessor {
 

@@ -29,9 +29,11 @@ import reactor.netty.http.client.HttpClientRequest;
 import reactor.netty.http.client.HttpClientResponse;
 
 /**
- * Has the HTTP clients of Boot's builders send a call of a transaction once. What they would repeat, or follow a redirect
- * to, is work whose answer nobody sees. Other calls stay as they are, and so does the client of the JDK, which cannot tell
- * them apart. Customizers of the application come later and may decide otherwise.
+ * Disables automatic retries and redirects for transactional calls in the HTTP clients that Spring Boot builds.
+ *
+ * <p>A retry or a redirect would cause work whose response the initiator never sees. Calls outside a transaction are
+ * not affected. Neither is the JDK's client, which cannot distinguish between the two kinds. The application's
+ * customizers run later and can override this configuration.
  */
 @AutoConfiguration
 @ConditionalOnClass(ClientHttpRequestFactoryBuilderCustomizer.class)
@@ -40,7 +42,7 @@ public final class InitiatorHttpClientsAutoConfiguration {
 
     private static final String WEB_CLIENT = "org.springframework.web.reactive.function.client.WebClient";
 
-    /** Apache HttpClient 5, which Boot prefers where it is there; it repeats calls after 429 and 503, and after failures. */
+    /** Apache HttpClient 5, which Spring Boot prefers if present. It retries after 429, 503 and failures. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({HttpClientBuilder.class, HttpComponentsClientHttpRequestFactoryBuilder.class})
     static final class HttpComponents {

@@ -41,7 +41,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Makes the service a participant: its database takes part in distributed transactions by XA. */
+/** Configures the service as a participant, whose database takes part in distributed transactions through XA. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
 @ConditionalOnProperty("assent.participant.id")
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
@@ -168,7 +168,7 @@ public final class ParticipantAutoConfiguration {
         return new OwnBranches(branchWork, units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
     }
 
-    /** It may run before the start has come to its end; one that fails ends it too. */
+    /** Recovery may begin before startup has finished, so the destroy method stops it if startup fails. */
     @Bean(destroyMethod = "stop")
     BranchRecovery assentBranchRecovery(
             Branches branches,

@@ -25,8 +25,10 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.web.servlet.DispatcherServlet;
 
 /**
- * The participant's endpoint. After Boot's security: a chain of ours that came before it would make Boot's default one,
- * which protects everything else, back off.
+ * Configures the participant's endpoint.
+ *
+ * <p>This runs after Spring Boot's security auto-configuration. Otherwise, the SDK's filter chain would make Spring
+ * Boot's default chain, which protects all other paths, back off.
  */
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
@@ -56,7 +58,7 @@ public final class ParticipantWebAutoConfiguration {
         return registration;
     }
 
-    /** Problem details of refused calls, where there is Spring MVC. */
+    /** Renders rejected calls as problem details if Spring MVC is present. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(DispatcherServlet.class)
     static final class Refusals {
@@ -67,7 +69,7 @@ public final class ParticipantWebAutoConfiguration {
         }
     }
 
-    /** Lets coordinators through to exactly the endpoint, which checks their secret; touches no other path. */
+    /** Exempts only the participant's endpoint from Spring Security. The endpoint authenticates coordinators itself. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({EnableWebSecurity.class, SecurityFilterChain.class})
     @ConditionalOnBean(SecurityFilterChain.class)

@@ -4,7 +4,7 @@ import io.assent.participant.StartupRefusedException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Shows a refusal to start as a sentence and an advice, without a stack trace. */
+/** Reports a {@link StartupRefusedException} as a description and an action, without a stack trace. */
 final class StartupRefusalAnalyzer extends AbstractFailureAnalyzer<StartupRefusedException> {
 
     @Override

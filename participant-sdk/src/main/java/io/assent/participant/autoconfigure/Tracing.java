@@ -3,9 +3,9 @@ package io.assent.participant.autoconfigure;
 import io.micrometer.observation.ObservationRegistry;
 
 /**
- * Where the SDK has observed what it does.
+ * Holds the registry in which the SDK records its observations.
  *
- * @param observations those of the application, or {@link ObservationRegistry#NOOP} where it has no tracer
+ * @param observations the application's registry, or {@link ObservationRegistry#NOOP} if it has no tracer
  */
 record Tracing(ObservationRegistry observations) {
 

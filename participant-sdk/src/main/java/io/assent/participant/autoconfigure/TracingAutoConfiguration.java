@@ -7,7 +7,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 
-/** Has distributed transactions observed in an application that has a tracer, and in no other. */
+/** Enables observations of distributed transactions, but only if the application has a tracer. */
 @AutoConfiguration
 @ConditionalOnClass(Tracer.class)
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
@@ -15,7 +15,8 @@ public final class TracingAutoConfiguration {
 
     @Bean
     Tracing assentTracing(ObjectProvider<Tracer> tracer, ObjectProvider<ObservationRegistry> observations) {
-        // Boot's own stands for none: without this every transaction would be timed although nobody traces.
+        // Treat Spring Boot's no-op tracer as absent. Otherwise every transaction would be timed although nothing is
+        // traced.
         return tracer.getIfAvailable(() -> Tracer.NOOP) == Tracer.NOOP
                 ? Tracing.OFF
                 : observations.stream().findFirst().map(Tracing::new).orElse(Tracing.OFF);

@@ -29,14 +29,14 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Watches Spring's transactions in every service that knows Assent, with a participant id or without: work that would
- * stay outside of the distributed transaction is refused.
+ * Monitors Spring transactions and rejects work that would escape the distributed transaction. Applies whenever the SDK
+ * is active, with or without a participant id.
  */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class UnitAutoConfiguration {
 
-    /** What only a participant has is looked for when it is first needed: these beans are made before all others. */
+    /** Looks up the participant's beans lazily, because these infrastructure beans are created before all others. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static UnitsOfWork assentUnits(ObjectProvider<BranchWork> branchWork) {
@@ -80,7 +80,7 @@ public final class UnitAutoConfiguration {
                 () -> beans.getBeanProvider(OrmSupport.class).getIfAvailable(() -> OrmSupport.NONE));
     }
 
-    /** Statements that need no Spring transaction would otherwise stay outside the distributed one. */
+    /** Intercepts statements outside a Spring transaction, which would otherwise escape the distributed transaction. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DataSourceWatch assentDataSources(UnitsOfWork units) {

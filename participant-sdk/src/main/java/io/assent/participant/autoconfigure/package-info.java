@@ -1,4 +1,4 @@
-/** Internal: what Spring Boot configures by itself for services that begin transactions and that take part in them. */
+/** Internal: Spring Boot auto-configuration for initiators and participants. */
 @NullMarked
 package io.assent.participant.autoconfigure;
 
