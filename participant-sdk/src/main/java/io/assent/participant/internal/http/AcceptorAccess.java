@@ -11,8 +11,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which URLs of acceptors may be called; they come with a PREPARE. Names are compared as they are written and never
- * resolved.
+ * Decides which of the acceptor URLs in a PREPARE may be called. Host names are compared as text and never resolved.
  */
 final class AcceptorAccess {
 
@@ -23,16 +22,16 @@ final class AcceptorAccess {
     private final Supplier<List<URI>> coordinators;
 
     /**
-     * Access to these.
+     * Creates the access check.
      *
-     * @param coordinators base URLs of the coordinators that are known
+     * @param coordinators supplies the base URLs of the known coordinators
      */
     AcceptorAccess(Addressees addressees, Supplier<List<URI>> coordinators) {
         this.addressees = addressees;
         this.coordinators = coordinators;
     }
 
-    /** Where the acceptor at this base URL takes votes, or nothing when it must not be called. */
+    /** Returns the vote URL of the acceptor at the given base URL, or empty if it must not be called. */
     Optional<URI> votes(String base) {
         URI uri;
         try {

@@ -31,20 +31,22 @@ import org.slf4j.event.Level;
 import tools.jackson.core.JacksonException;
 
 /**
- * Sends votes to the first F+1 acceptors that a PREPARE names, and to the others as soon as one of those does not accept.
- * Votes that wait for the same acceptor share a request. Nothing is sent a second time: the leader relays what acceptors
- * do not report. Safe for use by several threads.
+ * Sends votes directly to the acceptors that a PREPARE names.
+ *
+ * <p>A vote goes to the first F+1 acceptors, and to the rest as soon as one of those does not accept it. Votes queued
+ * for the same acceptor share a request. Nothing is retried, because the leader relays any vote that the acceptors do
+ * not report. This class is thread-safe.
  */
 public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
-    /** How many votes may be on their way at once; what comes on top is left to the leader. */
+    /** The maximum number of votes in flight. Further votes are left for the leader to relay. */
     static final int MOST_VOTES = 512;
 
     static final int MOST_IN_REQUEST = 256;
 
     private static final int MOST_BYTES_IN_REQUEST = 400 * 1024;
 
-    /** As many as a coordinator sends to one participant. */
+    /** The limit of concurrent requests per acceptor, the same as a coordinator's limit per participant. */
     private static final int REQUESTS_AT_ONCE = 4;
 
     private static final Duration PAUSE_OF_WORDS = Duration.ofSeconds(5);
@@ -59,17 +61,17 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
     private volatile Deadline nextWord = Deadline.in(Duration.ZERO);
 
-    // The monitor guards these, and what votes and queues change; nothing blocks under it.
+    // The monitor guards these fields and the mutable state of votes and queues. Nothing blocks while holding it.
     private final Map<AcceptorList.Entry, VoteQueue> queues = new HashMap<>();
     private int onTheirWay;
     private boolean closed;
 
     /**
-     * A client with its own connections.
+     * Creates a client with its own connections.
      *
-     * @param addressees who of those that a PREPARE names gets votes, and with them the secret
-     * @param coordinators base URLs of the coordinators that are known
-     * @param patience how long an acceptor may take before the vote goes to the others
+     * @param addressees which of the acceptors in a PREPARE may receive votes, and with them the secret
+     * @param coordinators supplies the base URLs of the known coordinators
+     * @param patience the timeout for an acceptor, after which the vote goes to the remaining ones
      */
     public AcceptorClient(
             ClientSecurity security, Addressees addressees, Supplier<List<URI>> coordinators, Duration patience) {
@@ -78,26 +80,26 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         this.post = new WirePost(security.tls(), patience, patience);
     }
 
-    /** Whose URL in a PREPARE is called. */
+    /** Selects which acceptor URLs in a PREPARE may be called. */
     public enum Addressees {
-        /** Everybody's: a secret proves that the PREPARE is of a coordinator. */
+        /** Any URL, because a secret proves that the PREPARE came from a coordinator. */
         ALL,
-        /** Coordinators that are known, and whoever listens on this machine. */
+        /** Known coordinators and loopback addresses. */
         COORDINATORS_AND_THIS_MACHINE,
-        /** Coordinators that are known. */
+        /** Known coordinators only. */
         COORDINATORS
     }
 
-    /** A vote on its way. */
+    /** A vote in flight. */
     private static final class CastVote {
 
         private final VotesForm.Item form;
         private final int size;
 
-        /** Who gets it only when it is needed. */
+        /** The fallback acceptors, which receive the vote only if another one does not accept it. */
         private List<Target> others;
 
-        /** By how many acceptors an answer is still expected. */
+        /** The number of acceptors whose response is outstanding. */
         private int awaited;
 
         CastVote(VotesForm.Item form, List<Target> others) {
@@ -119,14 +121,14 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         }
     }
 
-    /** What an answer calls a vote. */
+    /** Identifies a vote in a response. */
     private record Name(
             @Nullable String transaction, @Nullable String branch) {}
 
-    /** An acceptor, and where it takes votes. */
+    /** An acceptor and its vote URL. */
     private record Target(AcceptorList.Entry acceptor, URI votes) {}
 
-    /** Votes for one acceptor; it exists as long as there are any. */
+    /** The votes for one acceptor. The queue exists only while votes are waiting or in flight. */
     private static final class VoteQueue {
         private final Deque<CastVote> waiting = new ArrayDeque<>();
         private int requests;
@@ -163,7 +165,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         return targets;
     }
 
-    /** J goes to the acceptors as the leader named it: it is the leader's proposal for the registrar. */
+    /** Passes J to the acceptors exactly as the leader sent it, since it is the leader's proposal for the registrar. */
     private static VotesForm.Item form(Message.Prepare prepare) {
         return new VotesForm.Item(
                 prepare.transaction().toString(),
@@ -195,14 +197,14 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         }
     }
 
-    /** What the acceptor says, or nothing when it gives no answer that can be used. */
+    /** Sends the votes and returns the acceptor's response, or empty if there is no usable one. */
     private Optional<VotesAnswerForm> send(Target target, List<VotesForm.Item> votes) {
         AcceptorList.Entry acceptor = target.acceptor();
         VotesForm form = new VotesForm(acceptor.id().replica(), acceptor.id().incarnationText(), votes);
         try {
             return Optional.of(post.send(target.votes(), security.headers(), form, VotesAnswerForm.class));
         } catch (IOException | JacksonException e) {
-            boolean speak = nextWord.isOver(); // One that is gone is worth a line now and then, not one for each vote.
+            boolean speak = nextWord.isOver(); // Log an unavailable acceptor periodically rather than for every vote.
             if (speak) {
                 nextWord = Deadline.in(PAUSE_OF_WORDS);
             }
@@ -219,7 +221,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         }
     }
 
-    /** The votes of the next request; none when nothing waits, and then this thread's place is free. */
+    /** Takes the votes for the next request. If none is queued, releases this thread's request slot. */
     private synchronized List<CastVote> next(Target target, VoteQueue queue) {
         List<CastVote> batch = new ArrayList<>();
         int bytes = 0;
@@ -237,7 +239,10 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         return batch;
     }
 
-    /** An acceptor that gives no answer has none for those either that wait for it: they need not wait so long. */
+    /**
+     * Processes the result of a request. If the acceptor did not respond, the votes still queued for it fail over
+     * immediately instead of waiting for their own timeout.
+     */
     private void answered(VoteQueue queue, List<CastVote> batch, Optional<VotesAnswerForm> answer) {
         Set<Name> accepted = answer.map(AcceptorClient::accepted).orElse(Set.of());
         synchronized (this) {
@@ -266,7 +271,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** Takes no more votes; those that wait are still sent, once. */
+    /** Stops accepting votes. Those already queued are still sent once. */
     @Override
     public void close() {
         synchronized (this) {

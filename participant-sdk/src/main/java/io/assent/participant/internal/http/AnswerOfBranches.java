@@ -22,15 +22,18 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a request of a transaction: sets {@code Assent-Branch} at the last moment before its first byte can
- * leave, when all work of the request is done, and sees that no commit can miss the branches if the field gets lost on
- * its way. If work comes later all the same, the transaction is aborted. An answer that nobody can stand for is replaced
- * by an error. Safe for use by several threads, because the body may be written by another one than that which serves
- * the request.
+ * A response wrapper that reports the branches of a transactional request in the {@code Assent-Branch} header.
+ *
+ * <p>The header is set just before the first byte can be sent, when the request's work is complete. The wrapper also
+ * ensures that a commit cannot miss the branches if the header is lost in transit. If that cannot be guaranteed, it
+ * replaces the response with an error. If more work is done after the response has been committed, it aborts the
+ * transaction.
+ *
+ * <p>This class is thread-safe, because the body may be written by a thread other than the request thread.
  */
 final class AnswerOfBranches extends HttpServletResponseWrapper {
 
-    /** The status of an answer that is still to come. */
+    /** The status of a response that has not been produced yet. */
     static final int UNKNOWN = 0;
 
     private final HttpServletRequest request;
@@ -87,7 +90,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         }
     }
 
-    // The wrapper passes each form on as it is, so that one does not lead to the other.
+    // The superclass delegates each overload directly, so all of them must be overridden.
 
     @Override
     public void sendRedirect(String location) throws IOException {
@@ -123,15 +126,15 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
     }
 
     /**
-     * The request is done: sets the field if that was not possible before, or sees that it is still true.
+     * Sets the header at the end of the request, or verifies that the header already sent is still accurate.
      *
-     * @param status of the answer, or {@link #UNKNOWN}
+     * @param status the response status, or {@link #UNKNOWN}
      */
     void complete(int status) throws IOException {
         tell(status);
     }
 
-    /** Returns whether the answer is still the application's to write. */
+    /** Updates the header, and returns whether the application may still write the response. */
     private boolean tell(int status) throws IOException {
         lock.lock();
         try {
@@ -173,7 +176,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         told = value;
     }
 
-    /** Rolls back what nobody can stand for, and sees that the answer does not look like a success. */
+    /** Rolls back work whose commit cannot be guaranteed, and ensures that the response is an error. */
     private void giveUp(int status, ProblemAnswer refusal) throws IOException {
         local.rollBack(context);
         context.setRollbackOnly(reason(refusal.detail()));
@@ -191,7 +194,10 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         return new AbortReason(AbortReason.Code.INITIATOR, null, why);
     }
 
-    /** The members that the answer names: all, or where their list is too long one of its own that votes NO. */
+    /**
+     * Returns the members to report. If the list is too long, marks the transaction rollback-only and returns only the
+     * first of this service's own members, if any, with a NO vote.
+     */
     private List<BranchMember> members() {
         List<BranchMember> members = context.answerMembers();
         if (write(members).length() <= BranchField.BRANCH_LIMIT) {

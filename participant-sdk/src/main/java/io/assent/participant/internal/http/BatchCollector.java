@@ -14,25 +14,26 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * What waits to go to one coordinator, at most one request for each calling thread, and when it is a batch. Many callers add;
- * one sender at a time takes.
+ * Queues the requests for one coordinator and decides when they form a batch. Each calling thread has at most one
+ * request queued. Many callers may add requests, and one sender at a time takes them.
  *
- * <p>A batch leaves when half of all callers are in it, so that one half is worked on while the other collects. It waits for
- * them no longer than batches take to arrive: little at an idle coordinator, more at a busy one, which gains most by it.
+ * <p>A batch is sent once it holds the requests of half the callers, so that one half is processed while the other
+ * accumulates. The sender lingers no longer than recent batches took to arrive. That time is short for an idle
+ * coordinator and longer for a busy one, which benefits most from batching.
  */
 final class BatchCollector {
 
-    /** So many requests at a time are sent by themselves. */
+    /** Up to this many concurrent requests are sent individually. */
     private static final int FEW = 4;
 
-    /** No coordinator takes more in one batch. */
+    /** The maximum batch size that a coordinator accepts. */
     private static final int MOST = 256;
 
     private static final long LONGEST_LINGER_NANOS = Duration.ofMillis(10).toNanos();
 
     private final AtomicInteger callers = new AtomicInteger();
 
-    /** The most callers at once since the last batch: those who have just got their answers will be back. */
+    /** The peak number of concurrent callers since the last batch. Callers that were just served will return. */
     private final AtomicInteger peak = new AtomicInteger();
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -41,13 +42,13 @@ final class BatchCollector {
     private final Queue<Waiting> begins = new ArrayDeque<>();
     private boolean sending;
 
-    /** The sender's alone. */
+    /** Accessed only by the sender. */
     private long lingerNanos;
 
-    /** A request that waits for its answer; an empty one: it was not taken, and is to be sent alone. */
+    /** A request that awaits its response. An empty response means that it must be resent individually. */
     record Waiting(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> answer) {}
 
-    /** Counts a caller until it {@linkplain #leave leaves}, and tells whether there are enough for batches. */
+    /** Counts a caller until it {@linkplain #leave leaves}, and returns whether there are enough for batching. */
     boolean enter() {
         return peak.accumulateAndGet(callers.incrementAndGet(), Math::max) > FEW;
     }
@@ -56,7 +57,7 @@ final class BatchCollector {
         callers.decrementAndGet();
     }
 
-    /** Adds a request; true when there is no sender, and the caller must start one. */
+    /** Queues a request. Returns true if no sender is running, in which case the caller must start one. */
     boolean add(Waiting waiting) {
         lock.lock();
         try {
@@ -72,7 +73,7 @@ final class BatchCollector {
         }
     }
 
-    /** Takes back the request of a caller that has given up, unless it has left. */
+    /** Removes the request of a caller that has given up, unless it has already been sent. */
     void withdraw(Waiting waiting) {
         lock.lock();
         try {
@@ -82,7 +83,10 @@ final class BatchCollector {
         }
     }
 
-    /** The next batch, commits and aborts first, because they hold locks. After an empty one the sender must end. */
+    /**
+     * Returns the next batch, with commits and aborts first because they hold locks. The sender must stop after an
+     * empty batch.
+     */
     List<Waiting> next() {
         lock.lock();
         try {
@@ -101,7 +105,7 @@ final class BatchCollector {
         }
     }
 
-    /** Notes how long a batch took to arrive. */
+    /** Records how long a batch took to reach the coordinator. */
     void arrivedAfter(long nanos) {
         lingerNanos += (Math.min(nanos, LONGEST_LINGER_NANOS) - lingerNanos) / 8;
     }

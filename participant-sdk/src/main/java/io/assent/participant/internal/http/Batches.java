@@ -32,18 +32,20 @@ import org.springframework.http.HttpStatus;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Sends begins, commits and aborts of this service together when many come up at once: a request costs a coordinator more
- * than what it asks for. While there are few each goes by itself, at once; of many, {@link BatchCollector} makes batches.
- * Safe for use by several threads.
+ * Batches this service's begin, commit and abort requests under load, because an HTTP request costs a coordinator more
+ * than the operation itself.
+ *
+ * <p>At low concurrency, each request is sent individually and immediately. At high concurrency, {@link BatchCollector}
+ * forms batches. This class is thread-safe.
  */
 final class Batches {
 
     private static final JsonMapper JSON = CoordinatorHttp.mapper();
 
-    /** After how long without a batch the thread ends that sends them. */
+    /** The idle time after which the sender thread ends. */
     private static final long IDLE_SECONDS = 10;
 
-    /** How long a coordinator that takes no batches, because it is of an older version, is not asked again. */
+    /** How long batching is suspended for a coordinator of an older version that does not support it. */
     private static final Duration REST = Duration.ofMinutes(1);
 
     private final CoordinatorHttp http;
@@ -54,10 +56,10 @@ final class Batches {
     }
 
     /**
-     * Sends a request once, alone or with others.
+     * Sends a request once, individually or in a batch.
      *
-     * @throws NoAnswerException when the answer is missing or may change with a repetition
-     * @throws CoordinatorRefusedException when the coordinator refuses for good
+     * @throws NoAnswerException if there is no response, or a retry may give a different one
+     * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     Response<TransactionView> send(URI coordinator, BatchRequest.Item item) {
         Line line = lines.computeIfAbsent(coordinator, Line::new);
@@ -85,12 +87,15 @@ final class Batches {
         throw new NoAnswerException(url + ": an empty answer", Duration.ZERO, null);
     }
 
-    /** What goes to one coordinator. */
+    /** The queue and the sender for one coordinator. */
     private final class Line {
         private final URI batch;
         private final BatchCollector queue = new BatchCollector();
 
-        /** Has one task at most. No virtual thread: callers that pin their carriers would wait for it in vain. */
+        /**
+         * Runs at most one task. Uses a platform thread, because callers that pin their carriers could starve a virtual
+         * one.
+         */
         private final Executor sender = new ThreadPoolExecutor(
                 0,
                 1,
@@ -127,7 +132,7 @@ final class Batches {
             }
         }
 
-        /** Sends one batch after the other, each when the coordinator has said that the one before has arrived. */
+        /** Sends batches in sequence, each after the coordinator has acknowledged receipt of the previous one. */
         private void sendWhatWaits() {
             for (List<Waiting> together = queue.next(); !together.isEmpty(); together = queue.next()) {
                 Batch sent = new Batch(this, together);
@@ -147,12 +152,12 @@ final class Batches {
         }
     }
 
-    /** One batch, from its sending to the last line of its answer. */
+    /** A batch in flight, until the last line of its response has been read. */
     private static final class Batch implements Flow.Subscriber<String> {
         private final Line line;
         private final List<Waiting> together;
 
-        /** Released when the coordinator has it, or the request has failed, at the latest by its time-out. */
+        /** Released when the coordinator has received the batch, or the request has failed or timed out. */
         private final Semaphore arrived = new Semaphore(0);
 
         Batch(Line line, List<Waiting> together) {
@@ -160,7 +165,7 @@ final class Batches {
             this.together = together;
         }
 
-        /** The head of the answer is there. */
+        /** Handles the status and headers of the response. */
         BodySubscriber<Batch> answered(ResponseInfo head) {
             arrived.release();
             if (head.statusCode() == HttpStatus.OK.value()) {
@@ -169,14 +174,14 @@ final class Batches {
             if (head.statusCode() == HttpStatus.NOT_FOUND.value()) {
                 line.rest = Deadline.in(REST);
             }
-            // Nothing of it was done: each request hears by itself what is wrong.
+            // Nothing in the batch was executed. Each request is resent individually and gets its own error.
             together.forEach(waiting -> waiting.answer().complete(Optional.empty()));
             return BodySubscribers.replacing(this);
         }
 
         @Override
         public void onSubscribe(Flow.Subscription subscription) {
-            subscription.request(Long.MAX_VALUE); // At most as many lines as there are requests.
+            subscription.request(Long.MAX_VALUE); // Bounded, because there is at most one line per request.
         }
 
         @Override
@@ -185,7 +190,7 @@ final class Batches {
                 BatchAnswer answer = JSON.readValue(text, BatchAnswer.class);
                 together.get(answer.request()).answer().complete(Optional.of(answer));
             } catch (RuntimeException e) {
-                end(e); // This thread reads the answers of all requests, and must go on.
+                end(e); // This thread reads the responses to all requests, so it must not fail.
             }
         }
 
@@ -199,7 +204,7 @@ final class Batches {
             end(null);
         }
 
-        /** Whose line has not come gets no answer. */
+        /** Fails every request whose response line has not arrived. */
         void end(@Nullable Throwable failure) {
             arrived.release();
             for (Waiting waiting : together) {

@@ -16,18 +16,18 @@ import org.springframework.http.MediaType;
 import tools.jackson.core.JacksonException;
 
 /**
- * The endpoint to which coordinators send messages, apart from the application's own web layer: a servlet, so that no
- * converter, interceptor or advice of the application stands in its way.
+ * The endpoint that receives messages from coordinators. It is a separate servlet, so that the application's
+ * converters, interceptors and advice cannot interfere with it.
  */
 public final class BranchEndpoint extends HttpServlet {
 
-    /** Where it is, below the application's context path. */
+    /** The endpoint's path, relative to the application's context path. */
     public static final String PATH = "/assent/v1/branches";
 
     private static final int MAX_MESSAGES = 256;
     private static final int MAX_BYTES = 512 * 1024;
 
-    /** More requests at once than coordinators of a large cluster send. */
+    /** The limit of concurrent requests, which is more than the coordinators of a large cluster send. */
     private static final int MAX_REQUESTS = 64;
 
     private final transient ParticipantMessages messages;
@@ -91,7 +91,7 @@ public final class BranchEndpoint extends HttpServlet {
         response.getOutputStream().write(answer);
     }
 
-    /** A peer's question may write a tombstone, so it is refused before anything is written (rule T1). */
+    /** Returns whether a peer's message is allowed. Checked first, as an inquiry may write a tombstone (rule T1). */
     private boolean mayAsk(MessageForm form) {
         return access.peers()
                 && form.toMessage(0).orElse(null) instanceof Message.Inquire question

@@ -7,23 +7,23 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the way that a call and its answer take: method, host, and the path in which a star stands for each variable.
- * Calls of one name are expected to meet the same gateways.
+ * Derives a key for the route of a call and its response from the method, the host and the path, with each path
+ * variable replaced by an asterisk. Calls with the same key are assumed to pass through the same gateways.
  */
 final class CallPath {
 
-    /** Words have no digits, but for the version of an API. */
+    /** Matches segments that look like ids. Fixed segments are assumed to have no digits, except an API version. */
     private static final Pattern ID = Pattern.compile("(?!v\\d{1,3}$).*[0-9%@=].*|.{41,}");
 
     private static final String ANY = "*";
 
     private CallPath() {}
 
-    /** The name of the way of this request. */
+    /** Returns the route key of a request. */
     static String of(String method, URI uri, @Nullable String uriTemplate) {
         List<String> segments = segments(uri.getRawPath() == null ? "" : uri.getRawPath());
         List<String> template = uriTemplate != null ? segments(uriTemplate.replaceFirst("[?#].*", "")) : List.of();
-        // The template may lack what the client puts before it, so the two are laid side by side from their ends.
+        // The template may lack the client's base path, so the two are aligned at their ends.
         int shift = template.size() - segments.size();
         List<String> name = new ArrayList<>();
         for (int i = 0; i < segments.size(); i++) {

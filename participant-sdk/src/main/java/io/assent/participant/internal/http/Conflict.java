@@ -11,16 +11,16 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An answer that must be looked into: a problem with status 409, which may say that another instance holds the branch,
- * or that nobody does any more.
+ * A problem response with status 409, which may report that another instance holds the branch or that the branch is
+ * lost.
  *
- *
- * @param there the same call at the instance that holds the branch; null when the problem is another one, or does not tell
+ * @param there the URI of the same call at the instance that holds the branch, or null if the problem has another type
+ *     or names no usable instance
  * @param lost whether the branch with the earlier work is gone, so that the transaction can only abort
  */
 record Conflict(@Nullable URI there, boolean lost) {
 
-    /** How much of the body is read. */
+    /** The maximum number of bytes to read from the body. */
     static final int LIMIT = 64 * 1024;
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -51,7 +51,7 @@ record Conflict(@Nullable URI there, boolean lost) {
     private static @Nullable URI there(JsonNode problem, URI asked) {
         try {
             URI holder = URI.create(problem.path("instanceUrl").asString(""));
-            // A gateway may have taken a prefix away: the instance behind it knows the path without.
+            // A gateway may have stripped a prefix. The instance behind it expects the path without that prefix.
             String received = problem.path("instance").asString("");
             String path =
                     received.startsWith("/") && asked.getRawPath().endsWith(received) ? received : asked.getRawPath();
@@ -62,7 +62,7 @@ record Conflict(@Nullable URI there, boolean lost) {
         }
     }
 
-    /** The request carries the user's credentials: it goes to a plain base URL, and never from TLS to clear text. */
+    /** Allows only a plain base URL and no downgrade from TLS, because the request carries user credentials. */
     private static boolean mayBeAsked(URI holder, URI asked) {
         boolean http = "http".equalsIgnoreCase(holder.getScheme()) && "http".equalsIgnoreCase(asked.getScheme());
         return holder.getHost() != null

@@ -7,12 +7,12 @@ import java.net.http.HttpConnectTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a request that never left from one that may have reached its server. */
+/** Distinguishes a request that was never sent from one that may have reached the server. */
 final class Connecting {
 
     private Connecting() {}
 
-    /** Whether no connection was made, so that nobody can have executed the request. */
+    /** Returns whether the failure occurred while connecting, so that the request cannot have been executed. */
     static boolean failed(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException

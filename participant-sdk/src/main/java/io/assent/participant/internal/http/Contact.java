@@ -4,18 +4,18 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the requests of this service have told about its coordinators so far.
+ * The availability of the coordinators, as observed by this service's requests.
  *
- * @param lastWord when it was last seen whether one of them can do what it is asked; null before the first time
- * @param lastAnswer when one of them last could; null when none ever has
- * @param trouble why none of them could the last time, for people; null when one could
+ * @param lastWord the time of the last observation, successful or not, or null if there has been none
+ * @param lastAnswer the last time that a coordinator could serve a request, or null if none ever could
+ * @param trouble a description of why the last attempt failed at all coordinators, or null if it succeeded
  */
 public record Contact(
         @Nullable Instant lastWord,
         @Nullable Instant lastAnswer,
         @Nullable String trouble) {
 
-    /** Nobody has been asked yet. */
+    /** The state before the first request. */
     static final Contact NONE = new Contact(null, null, null);
 
     static Contact answered() {
@@ -23,7 +23,7 @@ public record Contact(
         return new Contact(now, now, null);
     }
 
-    /** None of them could do it this time. */
+    /** Returns the state after a request that no coordinator could serve. */
     Contact silent(String why) {
         return new Contact(Instant.now(), lastAnswer, why);
     }

@@ -32,12 +32,12 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** One request to one coordinator, and what its answer means; never repeats anything. */
+/** Sends a single request to one coordinator and interprets the response. Never retries. */
 final class CoordinatorHttp {
 
     private static final JsonMapper JSON = mapper();
 
-    /** How much longer than its head the body of an answer may take. */
+    /** The additional time allowed for the body of a response, beyond the request timeout. */
     private static final Duration BODY = Duration.ofMillis(500);
 
     private final HttpClient plain;
@@ -46,14 +46,14 @@ final class CoordinatorHttp {
     private final Duration requestTimeout;
 
     /**
-     * A client with its own connections.
+     * Creates a client with its own connections.
      *
-     * @param connectTimeout of every connection
-     * @param requestTimeout until every answer must have begun
+     * @param connectTimeout the timeout for establishing a connection
+     * @param requestTimeout the timeout for receiving the response headers
      */
     CoordinatorHttp(ClientSecurity security, Duration connectTimeout, Duration requestTimeout) {
-        // Nothing that takes an answer blocks, and handing it from thread to thread costs more than reading it.
-        // Only TLS is work for several threads.
+        // Response handlers never block, and a thread handoff costs more than reading the response. Only TLS benefits
+        // from several threads.
         this(
                 builder(security.tls(), connectTimeout).executor(Runnable::run).build(),
                 builder(security.tls(), connectTimeout).build(),
@@ -77,15 +77,15 @@ final class CoordinatorHttp {
         return "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
     }
 
-    /** The same with the same connections, for requests whose answer must have begun in this time. */
+    /** Returns a client that shares these connections but uses the given request timeout. */
     CoordinatorHttp within(Duration requestTimeout) {
         return new CoordinatorHttp(plain, secure, security, requestTimeout);
     }
 
     /**
-     * Sends a body of JSON without waiting for the answer.
+     * Posts a JSON body asynchronously.
      *
-     * @param answer takes it as it comes
+     * @param answer handles the response as it arrives
      */
     <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> answer) {
         return sendAsync(request(HttpMethod.POST, url, json), answer);
@@ -109,12 +109,12 @@ final class CoordinatorHttp {
                 .build();
     }
 
-    /** Until when the answer to a request must have begun. */
+    /** Returns the timeout for receiving the response headers. */
     Duration requestTimeout() {
         return requestTimeout;
     }
 
-    /** Writes the forms of the API: a field that is null is left out. */
+    /** Creates a mapper for the API's JSON, which omits null fields. */
     static JsonMapper mapper() {
         return JsonMapper.builder()
                 .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
@@ -123,10 +123,10 @@ final class CoordinatorHttp {
     }
 
     /**
-     * An answer that stands.
+     * A final response.
      *
-     * @param body what it says
-     * @param leader who leads the group, where the answer tells
+     * @param body the parsed body
+     * @param leader the group's leader, if the response names it
      */
     record Response<T>(T body, Optional<URI> leader) {
 
@@ -134,18 +134,18 @@ final class CoordinatorHttp {
             return new Response<>(body, Optional.empty());
         }
 
-        /** The same answer, read as another thing. */
+        /** Returns a copy with another body. */
         <U> Response<U> as(U other) {
             return new Response<>(other, leader);
         }
     }
 
     /**
-     * Sends the request once.
+     * Sends a request once.
      *
-     * @param body sent as JSON, or null
-     * @throws NoAnswerException when the answer is missing or may change with a repetition
-     * @throws CoordinatorRefusedException when the coordinator refuses for good
+     * @param body the object to send as JSON, or null
+     * @throws NoAnswerException if there is no response, or a retry may give a different one
+     * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
         HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
@@ -169,7 +169,8 @@ final class CoordinatorHttp {
         URI url = request.uri();
         CompletableFuture<HttpResponse<byte[]>> exchange = sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
         try {
-            // The client's own limit ends with the headers, and tells a connection never made from a late answer.
+            // The client's own timeout covers only the headers. It distinguishes a connect failure from a late
+            // response.
             return reader.apply(await(exchange, requestTimeout.plus(BODY), url.toString()));
         } catch (JacksonException e) {
             throw new NoAnswerException(url + ": an answer that cannot be read", Duration.ZERO, e);
@@ -181,9 +182,9 @@ final class CoordinatorHttp {
     }
 
     /**
-     * Waits for the answer of this URL.
+     * Waits for the response from the given URL.
      *
-     * @throws NoAnswerException when it fails or is late
+     * @throws NoAnswerException if the request fails or times out
      */
     static <T> T await(CompletableFuture<T> answer, Duration longest, String url) {
         try {
@@ -218,10 +219,11 @@ final class CoordinatorHttp {
     }
 
     /**
-     * What a problem means for who sent the request.
+     * Translates a problem response into an exception.
      *
-     * @param retryAfter seconds as the answer names them, or null
-     * @return {@link CoordinatorRefusedException} when the coordinator refuses for good, else {@link NoAnswerException}
+     * @param retryAfter the response's retry delay in seconds, or null
+     * @return a {@link CoordinatorRefusedException} if the rejection is permanent, otherwise a
+     *     {@link NoAnswerException}
      */
     static RuntimeException refusal(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
         ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
@@ -246,7 +248,7 @@ final class CoordinatorHttp {
         return ProblemView.blank(response.statusCode(), "Status " + response.statusCode(), detail, null);
     }
 
-    /** The URL that a coordinator names, if it is one. */
+    /** Parses a URL reported by a coordinator. Returns empty if it is absent or malformed. */
     static Optional<URI> url(@Nullable String text) {
         try {
             return text == null ? Optional.empty() : Optional.of(URI.create(text.trim()));

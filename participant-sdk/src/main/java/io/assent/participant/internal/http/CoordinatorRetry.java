@@ -15,8 +15,8 @@ import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
- * Asks all coordinators, one after the other, and again with a growing pause until one answers or the time is up. Only
- * requests whose repetition is harmless may be made this way.
+ * Tries a request at each coordinator in turn, and retries with exponential backoff until one responds or the deadline
+ * expires. Use it only for requests that are safe to retry.
  */
 final class CoordinatorRetry<T> implements Retryable<T> {
 
@@ -30,18 +30,18 @@ final class CoordinatorRetry<T> implements Retryable<T> {
     private final Function<URI, T> request;
     private Duration retryAfter = Duration.ZERO;
 
-    /** When to give up where no coordinator is there; null while one is. */
+    /** The deadline that applies while no coordinator accepts connections, or null while one does. */
     private @Nullable Deadline deserted;
 
     /**
-     * How long to go on asking.
+     * The limits on retrying.
      *
-     * @param until when to give up in any case
-     * @param nobody how long it may last that no connection to any coordinator can be made
+     * @param until the overall deadline
+     * @param nobody how long to keep retrying while no coordinator accepts a connection
      */
     record Patience(Deadline until, Duration nobody) {
 
-        /** Goes on until then, whatever happens: something depends on the answer. */
+        /** Returns limits that retry until the deadline in all cases, for requests whose result is essential. */
         static Patience until(Deadline until) {
             return new Patience(until, until.left());
         }
@@ -55,11 +55,11 @@ final class CoordinatorRetry<T> implements Retryable<T> {
     }
 
     /**
-     * Makes the request, at least once.
+     * Executes the request at least once.
      *
-     * @param request sends it to one coordinator; throws {@link NoAnswerException} when it is to be repeated, any other
-     *     exception when it is not
-     * @throws NoAnswerException the last one, when nobody answered in time
+     * @param request sends the request to one coordinator. It throws {@link NoAnswerException} to be retried; any other
+     *     exception is final
+     * @throws NoAnswerException the last failure, if no coordinator responded in time
      */
     static <T> T ask(Coordinators coordinators, int group, Patience patience, Function<URI, T> request) {
         CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, patience, request);
@@ -77,7 +77,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
         }
     }
 
-    /** One round: each coordinator once, without a pause between them. */
+    /** Runs one round, which tries each coordinator once without pausing. */
     @Override
     public T execute() {
         Deadline ifNobody = Deadline.in(patience.nobody());
@@ -98,7 +98,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
                 working |= e.isWorking();
                 last = e;
                 if (e.isOverloaded()) {
-                    break; // The others would pass it on to the same leader, and add to its load.
+                    break; // The others would forward it to the same leader and add to its load.
                 }
                 coordinators.isSilent(group, coordinator);
             } catch (TransactionException e) {
@@ -119,7 +119,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
         throw last;
     }
 
-    /** An interrupted thread has asked nobody. */
+    /** Records the result of a failed round. An interrupted round says nothing about the coordinators. */
     private void note(NoAnswerException last, boolean working) {
         if (working) {
             coordinators.haveAnswered();

@@ -12,12 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Which coordinators there are and in which order to ask them. Only those of the configuration, and those that these
- * name as nodes of their cluster, are ever asked: a URL in a header is a hint, never an address.
+ * Tracks the known coordinators and the order in which to try them.
+ *
+ * <p>Only configured coordinators, and the cluster nodes that they report, are ever contacted. A URL in a header is
+ * only a hint that selects among them.
  */
 final class Coordinators {
 
-    /** The key of the leader that begins transactions without a key; groups have the numbers from 0. */
+    /** The key of the leader that begins transactions without an idempotency key. Group numbers start at 0. */
     static final int ANY_GROUP = -1;
 
     /** The key of the leader that last began a transaction with an idempotency key. */
@@ -36,7 +38,7 @@ final class Coordinators {
         this.configured = configured.stream().map(Coordinators::base).distinct().toList();
     }
 
-    /** The URL without a slash at its end, so that two ways to write it are equal. */
+    /** Returns the URL without trailing slashes, so that equivalent URLs compare equal. */
     static URI base(URI url) {
         return URI.create(url.toString().replaceAll("/+$", ""));
     }
@@ -45,14 +47,14 @@ final class Coordinators {
         return configured;
     }
 
-    /** Those of the configuration, and those that these have named. */
+    /** Returns the configured coordinators and the nodes that they have reported. */
     List<URI> known() {
         List<URI> all = new ArrayList<>(configured);
         all.addAll(published);
         return all;
     }
 
-    /** All coordinators: the last known leader of the group first, then the others, each time from another one on. */
+    /** Returns all coordinators, with the group's last known leader first and the others in round-robin order. */
     List<URI> inOrder(int group) {
         Set<URI> order = new LinkedHashSet<>();
         URI leader = leaders.get(group);
@@ -66,7 +68,7 @@ final class Coordinators {
         return new ArrayList<>(order);
     }
 
-    /** Notes who leads a group, if it is a coordinator that is known. Returns whether it is. */
+    /** Records a group's leader if it is a known coordinator, and returns whether it is. */
     boolean leads(int group, URI coordinator) {
         URI base = base(coordinator);
         boolean known = configured.contains(base) || published.contains(base);
@@ -76,27 +78,27 @@ final class Coordinators {
         return known;
     }
 
-    /** Notes that this coordinator could not answer for the group, so that the next request starts elsewhere. */
+    /** Records that a coordinator failed to respond for the group, so that it is no longer tried first as leader. */
     void isSilent(int group, URI coordinator) {
         leaders.remove(group, base(coordinator));
     }
 
-    /** What all requests together have told. */
+    /** Returns the availability observed across all requests. */
     Contact contact() {
         return contact;
     }
 
-    /** One of them has done, or refused for good, what it was asked. */
+    /** Records that a coordinator has served a request or rejected it permanently. */
     void haveAnswered() {
         contact = Contact.answered();
     }
 
-    /** All of them were asked in vain. */
+    /** Records that no coordinator could serve a request. */
     void areSilent(String why) {
         contact = contact.silent(why);
     }
 
-    /** Takes over the nodes that a coordinator of the configuration has named. */
+    /** Replaces the discovered nodes with those that a coordinator has reported. */
     void published(List<URI> nodes) {
         Set<URI> others =
                 new LinkedHashSet<>(nodes.stream().map(Coordinators::base).toList());
@@ -105,7 +107,7 @@ final class Coordinators {
         nextRefresh = Deadline.in(REFRESH_PAUSE);
     }
 
-    /** Whether the list of nodes may be asked for again; at most once in a while. */
+    /** Returns whether the node list is due for a refresh, and if so starts the next refresh interval. */
     boolean mayRefresh() {
         boolean due = nextRefresh.isOver();
         if (due) {

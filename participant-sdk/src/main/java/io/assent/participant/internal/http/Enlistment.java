@@ -23,13 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a transaction from committing without the branches of an answer that may reach its initiator without their
- * names, or not at all: enlists them before the answer leaves, or has the transaction aborted when one of them has rolled
- * back. Not safe for use by several threads.
+ * Prevents a transaction from committing without the branches of a response that may be lost or stripped of its branch
+ * header.
+ *
+ * <p>It enlists the branches before the response is sent, or aborts the transaction if one of them has rolled back.
+ * This class is not thread-safe.
  */
 final class Enlistment {
 
-    /** An election and the start of a coordinator's answer fit in; a caller's patience is not used up. */
+    /** Long enough for an election and the start of a response, but short enough that the caller keeps waiting. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(Enlistment.class);
@@ -41,7 +43,7 @@ final class Enlistment {
     private final Set<String> enlisted = new HashSet<>();
     private boolean aborted;
 
-    /** For the answer to the request that this context came with. */
+    /** Creates an instance for the response to the request with which the context was received. */
     Enlistment(CoordinatorClient coordinators, TransactionContext context) {
         this.coordinators = coordinators;
         this.context = context;
@@ -51,10 +53,10 @@ final class Enlistment {
     }
 
     /**
-     * Does what is needed before an answer of this status may name these members.
+     * Enlists the members or aborts the transaction, as required before a response with this status is sent.
      *
-     * @return why the answer must not look like a success: nobody can promise that the transaction commits with what was
-     *     done for it
+     * @return a problem if the response must not indicate success, because there is no guarantee that a commit would
+     *     include the request's work
      */
     Optional<ProblemAnswer> secure(int status, List<BranchMember> members) {
         boolean success = status >= 200 && status < 300;
@@ -72,7 +74,10 @@ final class Enlistment {
                 .findFirst();
     }
 
-    /** The initiator counts the answers of a branch that it knows, and the branch its calls: they must agree (L8). */
+    /**
+     * Returns whether the caller already knows the branch. Enlisting is then unnecessary, because the initiator's count
+     * of responses must match the branch's count of calls (L8).
+     */
     private boolean isCounted(BranchMember member) {
         return call.live(member.participant())
                 .filter(known -> known.token().equals(member.member().token()))
@@ -80,8 +85,8 @@ final class Enlistment {
     }
 
     /**
-     * Enlists a branch. As far as is known here, the initiator has seen no answer of it: the calls that count are those of
-     * its commit request, and a commit that names none is refused by the branch (L8).
+     * Enlists a branch with a call count of zero, since the initiator is not known to have seen a response from it. The
+     * count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
      */
     private Optional<ProblemAnswer> enlist(BranchMember branch) {
         Member member = branch.member();
@@ -120,7 +125,7 @@ final class Enlistment {
         return new ProblemAnswer(type, why + remedy, transaction);
     }
 
-    /** Asks for abort, once; without it an initiator that never sees the vote NO could commit the other branches. */
+    /** Requests abort, at most once. Otherwise an initiator that misses the NO vote could commit other branches. */
     Optional<ProblemAnswer> abort() {
         if (aborted) {
             return Optional.empty();

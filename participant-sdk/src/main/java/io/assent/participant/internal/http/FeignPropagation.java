@@ -69,7 +69,7 @@ public final class FeignPropagation implements Capability, Ordered {
                 : template.methodMetadata().template().path();
     }
 
-    /** A second request goes to one instance, and so past the load balancer. */
+    /** Sends the call. A resend targets one specific instance, and therefore bypasses the load balancer. */
     private static Response send(
             OutgoingCall call, Client client, Client direct, Request original, Request.Options options)
             throws IOException {

@@ -3,7 +3,7 @@ package io.assent.participant.internal.http;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** One coordinator gave no answer, or one that a repetition may change: ask another one, or the same again. */
+/** Signals that a coordinator did not respond or returned a transient error. Retry at the same or another node. */
 final class NoAnswerException extends RuntimeException {
 
     private final Duration retryAfter;
@@ -16,11 +16,11 @@ final class NoAnswerException extends RuntimeException {
     }
 
     /**
-     * No answer.
+     * Creates the exception.
      *
-     * @param message who was asked, and what came instead
-     * @param retryAfter how long the coordinator wants to be left alone; zero when it does not tell
-     * @param cause what failed, or null
+     * @param message which coordinator was contacted, and what happened
+     * @param retryAfter the delay that the coordinator requested, or zero if it requested none
+     * @param cause the underlying failure, or null
      */
     NoAnswerException(String message, Duration retryAfter, @Nullable Throwable cause) {
         this(message, retryAfter, cause, Kind.SILENT);
@@ -32,12 +32,12 @@ final class NoAnswerException extends RuntimeException {
         this.kind = kind;
     }
 
-    /** The coordinator does what it is asked, and has not come to its end. */
+    /** Creates an exception for a request that the coordinator is still processing. */
     static NoAnswerException notYet(String message) {
         return new NoAnswerException(message, Duration.ZERO, null, Kind.WORKING);
     }
 
-    /** The coordinator has too much to do, and did nothing. */
+    /** Creates an exception for a request that an overloaded coordinator did not execute. */
     static NoAnswerException overloaded(String message, Duration retryAfter) {
         return new NoAnswerException(message, retryAfter, null, Kind.OVERLOADED);
     }
@@ -50,12 +50,12 @@ final class NoAnswerException extends RuntimeException {
         return retryAfter;
     }
 
-    /** Whether the coordinator is well, and only its answer takes longer. */
+    /** Returns whether the coordinator is healthy and only needs more time. */
     boolean isWorking() {
         return kind == Kind.WORKING;
     }
 
-    /** Whether nobody is there: no connection was made. A coordinator that starts, or has no leader, is there. */
+    /** Returns whether connecting failed. A coordinator that is starting or has no leader still accepts connections. */
     boolean isNobodyThere() {
         return Connecting.failed(getCause());
     }

@@ -4,17 +4,17 @@ import jakarta.servlet.ServletOutputStream;
 import jakarta.servlet.WriteListener;
 import java.io.IOException;
 
-/** Takes the body of an answer that another one has replaced. */
+/** Discards the body of a response that has been replaced. */
 final class NoOutput extends ServletOutputStream {
 
     @Override
     public void write(int b) {
-        // The answer has been sent.
+        // The replacement response has already been sent.
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-        // Likewise.
+        // The replacement response has already been sent.
     }
 
     @Override

@@ -172,9 +172,11 @@ final class OutgoingCall implements AutoCloseable {
     }
 
     /**
-     * Notes what an answer with the field says of its path. Where this service decides over the transaction, the
-     * coordinators first compare what it has seen with what was enlisted: a gateway that asks several services for one
-     * call, and passes the field of one of them on, proves nothing.
+     * Updates the path's status from a response that has the branch header.
+     *
+     * <p>If this service is the initiator, the path is proven only after the commit, when the coordinators have
+     * compared the branches seen with those enlisted. The header alone proves nothing, because a gateway may call
+     * several services and forward the header of only one.
      */
     private void learn(boolean success, boolean ended) {
         if (!ended) {
@@ -186,7 +188,7 @@ final class OutgoingCall implements AutoCloseable {
         }
     }
 
-    /** A path is proven once. */
+    /** An after-commit action that marks a path as proven. As a record, it is registered only once per path. */
     private record Proof(ProvenPaths paths, String path) implements Runnable {
         @Override
         public void run() {
@@ -194,7 +196,10 @@ final class OutgoingCall implements AutoCloseable {
         }
     }
 
-    /** The service relied on the field, and enlisted nothing: what it did is not known, so it must not be left out. */
+    /**
+     * Aborts because a proven path lost the header. The called service relied on the header and enlisted nothing, so a
+     * commit could miss its work.
+     */
     private void missing() {
         paths.distrust(path);
         abort(

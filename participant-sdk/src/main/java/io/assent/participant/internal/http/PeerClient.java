@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks peers at their endpoints, each on a virtual thread, a few at once; who is one too many is asked another time. */
+/**
+ * Sends inquiries to the endpoints of peers, each on a virtual thread. An inquiry that exceeds the concurrency limit is
+ * dropped, and is sent again later.
+ */
 public final class PeerClient implements Peers, AutoCloseable {
 
     private static final int MAX_AT_ONCE = 16;
@@ -36,11 +39,11 @@ public final class PeerClient implements Peers, AutoCloseable {
             Thread.ofVirtual().name("assent-peer-", 0).factory());
 
     /**
-     * A client with its own connections.
+     * Creates a client with its own connections.
      *
      * @param secret the peers' secret, or null if they require none
-     * @param connectTimeout of every connection
-     * @param requestTimeout until every answer must be there
+     * @param connectTimeout the timeout for establishing a connection
+     * @param requestTimeout the timeout for receiving the complete response
      */
     public PeerClient(@Nullable PeerSecret secret, Tls tls, Duration connectTimeout, Duration requestTimeout) {
         this.secret = secret;
@@ -90,7 +93,7 @@ public final class PeerClient implements Peers, AutoCloseable {
         }
     }
 
-    /** Waits for questions that are under way, and asks no more. */
+    /** Stops accepting inquiries and waits for those in flight. */
     @Override
     public void close() {
         threads.close();

@@ -15,12 +15,12 @@ import org.springframework.http.MediaType;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An answer that refuses a request, in the words of the wire.
+ * A problem details response that rejects a request.
  *
- * @param type decides what the caller does
- * @param detail what happened and what to do next
- * @param transaction the transaction concerned, or null
- * @param holder base URL of the instance that would not refuse, or null
+ * @param type the problem type, which determines how the caller reacts
+ * @param detail a description of what happened and what to do next
+ * @param transaction the affected transaction, or null
+ * @param holder the base URL of the instance that would accept the request, or null
  */
 record ProblemAnswer(
         ProblemType type,
@@ -30,12 +30,12 @@ record ProblemAnswer(
 
     private static final JsonMapper JSON = CoordinatorHttp.mapper();
 
-    /** A refusal that another instance would repeat. */
+    /** Creates a problem that names no other instance. */
     public ProblemAnswer(ProblemType type, @Nullable String detail, @Nullable TransactionId transaction) {
         this(type, detail, transaction, null);
     }
 
-    /** Returns the problem of a refusal. */
+    /** Returns the problem that corresponds to the exception. */
     static ProblemAnswer of(BranchRefusedException refusal) {
         return new ProblemAnswer(
                 refusal.type(),
@@ -44,7 +44,7 @@ record ProblemAnswer(
                 refusal.holder().orElse(null));
     }
 
-    /** The same as {@link #write}, where nothing was done, so that the same request may be repeated soon. */
+    /** Like {@link #write}, for a request that had no effect. Adds {@code Retry-After} if the type is NOT_READY. */
     public void writeForRepetition(HttpServletRequest request, HttpServletResponse response) throws IOException {
         if (type == ProblemType.NOT_READY) {
             response.setHeader(HttpHeaders.RETRY_AFTER, "1");
@@ -52,7 +52,7 @@ record ProblemAnswer(
         write(request, response);
     }
 
-    /** Makes it the whole answer, of which nothing may have been written. */
+    /** Writes this problem as the complete response. Nothing must have been written to the response before. */
     public void write(HttpServletRequest request, HttpServletResponse response) throws IOException {
         byte[] body = JSON.writeValueAsBytes(new ProblemView(
                 type.urn(),

@@ -78,7 +78,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         return send(call, new AtInstance(request, call.uri()), body, execution);
     }
 
-    /** The same request, to another instance of the service. */
+    /** A request redirected to another instance of the service. */
     private static final class AtInstance extends HttpRequestWrapper {
 
         private final URI uri;
@@ -94,7 +94,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         }
     }
 
-    /** The answer with the body that was read from it. */
+    /** A response whose body has already been read into memory. */
     private static final class Buffered implements ClientHttpResponse {
 
         private final ClientHttpResponse original;

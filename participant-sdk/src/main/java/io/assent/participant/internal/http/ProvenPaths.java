@@ -6,13 +6,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * On which paths answers have lately carried the field {@code Assent-Branch} to this service. On the others something
- * between may drop it. What is not used for a while is forgotten, and so is the longest unused one beyond a limit: the
- * next call then costs the called service a request to a coordinator, and nothing else. Safe for use by several threads.
+ * Tracks the paths on which recent responses have delivered the {@code Assent-Branch} header to this service. On any
+ * other path, an intermediary may drop it.
+ *
+ * <p>Entries expire when unused, and the least recently used one is evicted at the size limit. The only cost of a
+ * missing entry is that the called service sends one request to a coordinator on the next call. This class is
+ * thread-safe.
  */
 final class ProvenPaths {
 
-    /** More paths than a service calls; of an application whose ids do not look like ids, the latest ones. */
+    /** More paths than a service normally calls. If its ids are not recognized as such, the most recent are kept. */
     static final int LIMIT = 1_000;
 
     private static final Duration MEMORY = Duration.ofMinutes(10);
@@ -30,12 +33,12 @@ final class ProvenPaths {
         this(MEMORY);
     }
 
-    /** Remembers each path for so long after its last use. */
+    /** Creates an instance that remembers each path for the given time after its last use. */
     ProvenPaths(Duration memory) {
         this.memory = memory;
     }
 
-    /** Whether answers on this path have carried the field lately. */
+    /** Returns whether recent responses on the path have carried the header. */
     synchronized boolean contains(String path) {
         Knowledge known = paths.get(path);
         boolean proven = known != null && known.proven() && !known.until().isOver();
@@ -45,7 +48,7 @@ final class ProvenPaths {
         return proven;
     }
 
-    /** An answer on this path carried the field; that counts unless the path has failed a short while ago. */
+    /** Records that a response on the path carried the header. Has no effect while the path is distrusted. */
     synchronized void add(String path) {
         Knowledge known = paths.get(path);
         if (known == null || known.proven() || known.until().isOver()) {
@@ -53,12 +56,12 @@ final class ProvenPaths {
         }
     }
 
-    /** An answer came from a service that does not promise the field: the next one may be without it. */
+    /** Forgets a proven path after a response from a service that does not promise to always send the header. */
     synchronized void remove(String path) {
         paths.computeIfPresent(path, (key, known) -> known.proven() ? null : known);
     }
 
-    /** An answer that had to carry the field came without it: nothing proves this path for a while. */
+    /** Records that a response lacked the required header. The path cannot be proven again for a while. */
     synchronized void distrust(String path) {
         paths.put(path, new Knowledge(false, Deadline.in(memory)));
     }

@@ -10,14 +10,14 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /**
- * Answers calls that a branch refused with the problem of the wire, before any advice of the application: callers, and
- * the SDK at them, decide by its type.
+ * Renders calls that a branch rejected as problem details. It takes precedence over the application's advice, because
+ * callers and their SDK react to the problem type.
  */
 @RestControllerAdvice
 @Order(Ordered.HIGHEST_PRECEDENCE)
 public final class RefusalAdvice {
 
-    /** Writes the problem of this refusal. */
+    /** Writes the problem response for the exception. */
     @ExceptionHandler
     public void refused(BranchRefusedException refusal, HttpServletRequest request, HttpServletResponse response)
             throws IOException {

@@ -39,19 +39,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpMethod;
 
-/** The client of the coordinators' REST API. */
+/** A {@link CoordinatorClient} that uses the coordinators' REST API. */
 public final class RestCoordinatorClient implements CoordinatorClient {
 
-    /** How long one commit request may wait at a coordinator; it is repeated while the outcome is not known. */
+    /** The longest that one commit request waits at a coordinator. It is retried while the outcome is unknown. */
     private static final Duration COMMIT_WAIT = Duration.ofSeconds(5);
 
     /**
-     * How long no coordinator need be there before nothing is begun. An election, or a cluster that restarts one after the
-     * other, has somebody who takes the connection.
+     * How long all coordinators may be unreachable before a begin or an enlistment fails. During an election or a
+     * rolling restart, some node still accepts connections.
      */
     private static final Duration ABSENCE = Duration.ofSeconds(3);
 
-    /** How long one coordinator may take to enlist a branch before the next one is asked: somebody waits for an answer. */
+    /** The timeout per coordinator for enlisting a branch. It is short, because a caller is waiting for a response. */
     private static final Duration HURRY = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(RestCoordinatorClient.class);
@@ -63,12 +63,13 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private volatile boolean votesAreTaken = true;
 
     /**
-     * A client of these coordinators.
+     * Creates a client with a fixed secret.
      *
-     * @param coordinators base URLs, at least one
-     * @param secret the cluster's secret, or null where it has none
-     * @param connectTimeout of every connection
-     * @param requestTimeout until every answer must have begun; more than the 5 s that a coordinator waits at a commit
+     * @param coordinators the base URLs of the coordinators, at least one
+     * @param secret the cluster's secret, or null if it has none
+     * @param connectTimeout the timeout for establishing a connection
+     * @param requestTimeout the timeout for receiving the response headers; must exceed the 5 s for which a coordinator
+     *     may hold a commit request
      */
     public RestCoordinatorClient(
             List<URI> coordinators, @Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
@@ -197,7 +198,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return vote == null ? null : vote.name();
     }
 
-    /** The transaction, if its outcome is known by now; a coordinator that has waited in vain answers 202 without. */
+    /** Returns the response if it has an outcome. A coordinator whose wait expired responds with 202 and none. */
     private static Response<TransactionView> decided(Response<TransactionView> answer) {
         if (answer.body().outcome() == null) {
             throw NoAnswerException.notYet("it is not decided yet");
@@ -229,7 +230,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 return new AbortReason(code, reason.branch(), reason.message());
             }
         }
-        // A coordinator of a newer version may know causes that this one does not.
+        // A newer coordinator may report a reason code that this version does not know.
         return new AbortReason(AbortReason.Code.PRESUMED, reason.branch(), reason.code());
     }
 
@@ -248,7 +249,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         try {
             return abort(transaction, new AbortRequest(message, commitBranches(branches)), until);
         } catch (CoordinatorRefusedException e) {
-            // One of an older version knows no branches here, and one of them may be wrong: abort all the same.
+            // An older coordinator does not accept branches here, or one of them may be invalid. Abort without them.
             return abort(transaction, message, until);
         }
     }
@@ -302,15 +303,15 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 at -> get(at, "/v1/keys", KeysView.class));
     }
 
-    /** What is known of the coordinators without asking them. */
+    /** Returns the last observed availability of the coordinators, without contacting them. */
     public Contact contact() {
         return coordinators.contact();
     }
 
     /**
-     * Asks whether every transaction finds a leader; {@link #contact} knows it then too.
+     * Checks that every group has a leader, and updates {@link #contact} with the result.
      *
-     * @throws CoordinatorUnavailableException when no coordinator could say so in time
+     * @throws CoordinatorUnavailableException if no coordinator confirmed this in time
      */
     public void requireLeaders(Deadline until) {
         available("name every leader", Coordinators.ANY_GROUP, new Patience(until, Duration.ZERO), at -> {
@@ -322,7 +323,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         });
     }
 
-    /** Whether the coordinators take handed-over votes, as far as {@link #cluster} has told; true until then. */
+    /** Returns whether the coordinators accept early votes, as last reported by {@link #cluster}. Initially true. */
     public boolean votesAreTaken() {
         return votesAreTaken;
     }

@@ -10,7 +10,7 @@ import org.apache.hc.core5.http.protocol.HttpContext;
 import org.apache.hc.core5.util.TimeValue;
 import org.jspecify.annotations.Nullable;
 
-/** Repeats what another strategy repeats, but no call of a transaction. */
+/** An Apache HttpClient retry strategy that never retries a transactional call, and delegates for all others. */
 public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
 
     private final HttpRequestRetryStrategy others;

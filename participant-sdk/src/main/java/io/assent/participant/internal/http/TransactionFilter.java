@@ -31,8 +31,8 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Reads the propagation headers of a request into the {@link TransactionContext} of its thread, and has the answer name
- * the branches that were touched, here or behind, error answers included.
+ * Binds a {@link TransactionContext} to the request thread from the request's propagation headers. Makes the response,
+ * including an error response, list the branches used by this service and by downstream services.
  */
 public final class TransactionFilter extends OncePerRequestFilter {
 
@@ -45,10 +45,10 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private final Supplier<LocalBranches> local;
 
     /**
-     * A filter.
+     * Creates the filter.
      *
-     * @param defaultTimeout for requests that name none
-     * @param local gives the service's own branches, in which the request may work
+     * @param defaultTimeout the timeout for requests that specify none
+     * @param local supplies the service's own branches, in which the request may work
      */
     public TransactionFilter(CoordinatorClient coordinators, Duration defaultTimeout, Supplier<LocalBranches> local) {
         this.coordinators = coordinators;
@@ -110,7 +110,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
             status = request.isAsyncStarted() ? AnswerOfBranches.UNKNOWN : answer.getStatus();
         } finally {
             try {
-                // What comes later is only the body, perhaps none: the work of this request is done.
+                // The request's work is done. At most the body remains to be written.
                 answer.complete(status);
             } finally {
                 if (request.isAsyncStarted()) {
@@ -167,7 +167,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
         new ProblemAnswer(type, detail, null).write(request, response);
     }
 
-    /** Sees that what the answer told is still true when it has ended, on whatever thread that was. */
+    /**
+     * Verifies that the reported branches are still accurate when an asynchronous response completes, on any thread.
+     */
     private record LateEnd(AnswerOfBranches answer, TransactionContext context) implements AsyncListener {
         @Override
         public void onComplete(AsyncEvent event) throws IOException {
@@ -180,12 +182,12 @@ public final class TransactionFilter extends OncePerRequestFilter {
 
         @Override
         public void onTimeout(AsyncEvent event) {
-            // The answer to that, an error, is still to come.
+            // The error response is still to come.
         }
 
         @Override
         public void onError(AsyncEvent event) {
-            // Likewise.
+            // The error response is still to come.
         }
 
         @Override

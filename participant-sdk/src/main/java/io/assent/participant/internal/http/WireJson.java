@@ -4,10 +4,10 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The JSON of the participant's wire, whatever the application has set up for its own. */
+/** Holds the JSON mapper for the participant protocol, independent of the application's JSON configuration. */
 final class WireJson {
 
-    /** Ignores unknown fields and leaves absent ones out. */
+    /** Ignores unknown fields and omits null ones. */
     static final JsonMapper MAPPER = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))

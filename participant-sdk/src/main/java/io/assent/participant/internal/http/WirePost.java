@@ -16,10 +16,10 @@ import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import tools.jackson.core.JacksonException;
 
-/** Sends a request to another node and reads its answer. Redirects are not followed, and nothing is repeated. */
+/** Posts a request to another node and reads its response, without retries and without following redirects. */
 final class WirePost implements AutoCloseable {
 
-    /** More than a refusal of each of the most votes that one request has, or the states of some branches. */
+    /** The maximum response size. It fits a rejection of every vote in a full request, or several branch states. */
     private static final int ANSWER_LIMIT = 128 * 1024;
 
     private final Tls tls;
@@ -27,10 +27,10 @@ final class WirePost implements AutoCloseable {
     private final HttpClient http;
 
     /**
-     * A client with its own connections.
+     * Creates a client with its own connections.
      *
-     * @param connectTimeout of every connection
-     * @param patience until every answer must be there as a whole
+     * @param connectTimeout the timeout for establishing a connection
+     * @param patience the timeout for receiving the complete response
      */
     WirePost(Tls tls, Duration connectTimeout, Duration patience) {
         this.tls = tls;
@@ -41,13 +41,13 @@ final class WirePost implements AutoCloseable {
                 .build();
         requests = new JdkClientHttpRequestFactory(http, Thread::startVirtualThread);
         requests.enableCompression(false);
-        requests.setReadTimeout(patience); // Unlike the client's own limit, this one holds for the body too.
+        requests.setReadTimeout(patience); // Unlike the client's own timeout, this also covers the body.
     }
 
     /**
-     * Sends a body as JSON and waits.
+     * Posts the body as JSON and waits for the response.
      *
-     * @throws IOException with few words, when there is no answer that can be used
+     * @throws IOException with a short message, if there is no usable response
      */
     <T> T send(URI to, Map<String, String> headers, Object body, Class<T> answer) throws IOException {
         ClientHttpRequest request = requests.createRequest(to, HttpMethod.POST);
@@ -57,7 +57,7 @@ final class WirePost implements AutoCloseable {
         byte[] json = WireJson.MAPPER.writeValueAsBytes(body);
         request.getHeaders().setContentLength(json.length);
         request.getBody().write(json);
-        // The stream is closed first: the response would read all that is left of it.
+        // Close the stream first, because closing the response would drain it.
         try (ClientHttpResponse response = request.execute();
                 InputStream content = response.getBody()) {
             byte[] bytes = content.readNBytes(ANSWER_LIMIT + 1);
@@ -77,7 +77,7 @@ final class WirePost implements AutoCloseable {
         }
     }
 
-    /** Ends what is under way. */
+    /** Cancels requests in flight. */
     @Override
     public void close() {
         http.shutdownNow();
