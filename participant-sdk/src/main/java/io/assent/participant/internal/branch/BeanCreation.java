@@ -4,15 +4,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a bean does while it is made, as creating its tables, belongs to the start of the application, also where lazy
- * initialization makes it in the first request that needs it.
+ * Detects work that runs during bean creation, such as creating tables. That work belongs to application startup, even
+ * if lazy initialization defers it to the first request that needs the bean.
  */
 final class BeanCreation {
 
     private static final String MAKES_BEANS =
             "org.springframework.beans.factory.support.AbstractAutowireCapableBeanFactory";
 
-    /** Where a thread enters a transaction; what was being made before that is no matter. */
+    /** The classes through which a thread enters a transaction. Bean creation that began earlier is ignored. */
     private static final Set<String> ENTRANCES = Set.of(
             "io.assent.participant.internal.http.TransactionFilter",
             "io.assent.participant.initiator.DistributedTransactions");

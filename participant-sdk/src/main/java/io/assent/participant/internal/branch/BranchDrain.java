@@ -9,13 +9,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Ends a participant without leaving others in doubt about it: new branches are refused, and before the web server stops,
- * the branches at hand get some time to be decided. Work that nobody asked to prepare by then is given up; prepared
- * branches stay prepared in the resource, and the next start finds them.
+ * Shuts a participant down gracefully.
+ *
+ * <p>Before the web server stops, new branches are rejected and existing ones are given time to be decided. Work that
+ * has not been prepared by then is abandoned. Prepared branches stay prepared in the resource, and are recovered at the
+ * next startup.
  */
 public final class BranchDrain implements SmartLifecycle {
 
-    /** Before the web server begins to refuse connections (Boot: {@code DEFAULT_PHASE - 1024}). */
+    /** Stops before the web server rejects connections, which Spring Boot does at {@code DEFAULT_PHASE - 1024}. */
     static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 512;
 
     private static final Duration POLL = Duration.ofMillis(50);
@@ -27,9 +29,9 @@ public final class BranchDrain implements SmartLifecycle {
     private volatile boolean running;
 
     /**
-     * Drains these branches.
+     * Creates the lifecycle bean.
      *
-     * @param patience how long branches may take to be decided
+     * @param patience how long to wait for branches to be decided
      */
     public BranchDrain(Branches branches, Duration patience) {
         this.branches = branches;

@@ -15,8 +15,8 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Runs a method annotated with {@code @Branch} as a unit of work in the branch: one Spring transaction of the
- * application's own manager on the connection of the branch, whose commit is left to the coordinator.
+ * Runs a {@code @Branch} method as a unit of work in the branch. The unit is a Spring transaction of the application's
+ * own transaction manager on the branch's connection, and the coordinator decides whether it commits.
  */
 public final class BranchInterceptor implements MethodInterceptor {
 

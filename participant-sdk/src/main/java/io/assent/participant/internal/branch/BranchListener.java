@@ -12,9 +12,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Hears every Spring transaction of one transaction manager. Inside an initiator's method each becomes a unit of the
- * service's branch; in a unit, callbacks after commit are kept until the outcome is known; any other writing transaction
- * inside a distributed transaction is refused, because it would commit whatever the outcome is.
+ * Listens to the Spring transactions of one transaction manager and ties them to the branch.
+ *
+ * <p>Inside an initiating method, each transaction becomes a unit of work in the service's branch. A unit's
+ * after-commit callbacks are deferred until the outcome is known. Any other read-write transaction inside a distributed
+ * transaction is rejected, because it would commit regardless of the outcome.
  */
 public final class BranchListener implements TransactionExecutionListener {
 
@@ -23,9 +25,9 @@ public final class BranchListener implements TransactionExecutionListener {
     private final UnitsOfWork units;
 
     /**
-     * Listens to this transaction manager.
+     * Creates a listener for the given transaction manager.
      *
-     * @param name its bean name
+     * @param name the bean name of the transaction manager
      */
     public BranchListener(String name, PlatformTransactionManager manager, UnitsOfWork units) {
         this.name = name;
@@ -36,7 +38,7 @@ public final class BranchListener implements TransactionExecutionListener {
     @Override
     public void beforeBegin(TransactionExecution transaction) {
         if (transaction.isNested() || units.isSetApart()) {
-            return; // A savepoint in what has begun before, or meant to commit by itself.
+            return; // A savepoint in an existing transaction, or deliberately independent work.
         }
         units.endCompletedUnit();
         UnitOfWork unit = units.current().orElse(null);
@@ -108,7 +110,7 @@ public final class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /** Spring calls this after all callbacks before completion and just before the commit, which will do nothing. */
+    /** Called by Spring after all before-completion callbacks, just before the commit, which is a no-op in a unit. */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
         UnitOfWork unit = unitOf(transaction);
@@ -140,7 +142,7 @@ public final class BranchListener implements TransactionExecutionListener {
         return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit needs a participant"));
     }
 
-    /** Follows the unit's own Spring transaction. */
+    /** Tracks the life cycle of the unit's own Spring transaction. */
     private final class UnitSynchronization implements TransactionSynchronization {
 
         private final UnitOfWork unit;

@@ -11,15 +11,15 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a participant shows of its branches: {@code assent.participant.branches} by state, {@code assent.indoubt.age} of
- * the oldest in doubt, {@code assent.participant.notices} by kind.
+ * Publishes a participant's metrics: {@code assent.participant.branches} by state, {@code assent.indoubt.age} for the
+ * oldest in-doubt branch, and {@code assent.participant.notices} by kind.
  */
 public final class BranchMetrics implements MeterBinder {
 
     private final Branches branches;
     private final NoticeCounters notices;
 
-    /** The metrics of one participant. */
+    /** Creates the binder for one participant. */
     public BranchMetrics(Branches branches, NoticeCounters notices) {
         this.branches = branches;
         this.notices = notices;

@@ -26,8 +26,10 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
- * Finds prepared branches in the resource, at start and now and then, and asks any coordinator what became of those in
- * doubt, again and again: a prepared branch never decides alone. Also lets branches know when their time is up.
+ * Recovers in-doubt branches, and notifies branches when their deadline has passed.
+ *
+ * <p>It scans the resource for prepared branches at startup and periodically. It then polls the coordinators for the
+ * outcome of each in-doubt branch, because a prepared branch never decides on its own.
  */
 public final class BranchRecovery implements SmartLifecycle {
 
@@ -35,7 +37,7 @@ public final class BranchRecovery implements SmartLifecycle {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
     private static final int LOOKUP_LIMIT = 1000;
 
-    /** How long a shutdown waits for what is being done: longer than a look-up takes, and what is then carried out. */
+    /** How long shutdown waits for running tasks. Long enough for a lookup and the actions that follow from it. */
     private static final Duration END_PATIENCE = PATIENCE.plusSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchRecovery.class);
@@ -53,13 +55,13 @@ public final class BranchRecovery implements SmartLifecycle {
     private volatile boolean started;
     private volatile boolean running;
 
-    /** What the resource listed as prepared, and when. */
+    /** The result and time of one scan for prepared branches. */
     private record Listing(Instant time, Set<TransactionId> transactions) {}
 
     /**
-     * Recovery of one participant's branches.
+     * Creates the recovery for one participant's branches.
      *
-     * @param scanInterval the pause between two listings of prepared branches
+     * @param scanInterval the delay between scans for prepared branches
      */
     public BranchRecovery(
             Branches branches,
@@ -75,9 +77,9 @@ public final class BranchRecovery implements SmartLifecycle {
         this.notices = notices;
         this.scanInterval = scanInterval;
         this.tasks = new RecoveryTasks(END_PATIENCE);
-        scheduler.setPoolSize(4); // Deadlines wait neither for a slow database nor for a slow coordinator.
+        scheduler.setPoolSize(4); // So that a slow database or coordinator cannot delay deadlines.
         scheduler.setDaemon(true);
-        // Never interrupted: H2 closes the file of the whole database when a thread that reads or writes it is.
+        // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
         scheduler.setWaitForTasksToCompleteOnShutdown(true);
         scheduler.setAwaitTerminationMillis(END_PATIENCE.toMillis());
         scheduler.setThreadNamePrefix("assent-recovery-");
@@ -85,8 +87,8 @@ public final class BranchRecovery implements SmartLifecycle {
     }
 
     /**
-     * Starts while the application does, before it changes its tables: such a change may wait for the locks of branches that
-     * an earlier run left in doubt. Those of which a coordinator knows the outcome are ended when this returns.
+     * Starts recovery during application startup, before schema changes that might wait for the locks of branches left
+     * in doubt by an earlier run. Branches whose outcome a coordinator knows are completed before this method returns.
      */
     public void startEarly() {
         findPrepared();
@@ -123,13 +125,15 @@ public final class BranchRecovery implements SmartLifecycle {
     }
 
     private void every(Duration pause, Runnable task) {
-        // It ends with the scheduler; failures go to the error handler.
+        // The task ends with the scheduler, and failures go to the error handler.
         ScheduledFuture<?> unused = scheduler.scheduleWithFixedDelay(task, pause);
     }
 
     /**
-     * Takes up what the resource lists as prepared, if our coordinators began it. After the first time only what was listed
-     * the last time too: another instance may just have prepared the others, and is about to end them.
+     * Adopts the resource's prepared branches whose transactions this participant's coordinators began.
+     *
+     * <p>After the first scan, a branch is adopted only if the previous scan listed it too. Another instance may have
+     * just prepared it and be about to complete it.
      */
     private void findPrepared() {
         Listing before = last;
@@ -148,7 +152,7 @@ public final class BranchRecovery implements SmartLifecycle {
             }
         }
         foreign.retainAll(now.transactions());
-        // Nothing is called foreign while no coordinator answers.
+        // No branch is reported as foreign while no coordinator responds.
         if (before != null && !unknown.isEmpty() && incarnations.ask()) {
             unknown.stream()
                     .filter(transaction -> !incarnations.isOurs(transaction))
@@ -217,7 +221,7 @@ public final class BranchRecovery implements SmartLifecycle {
         branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> tell(branch, event));
     }
 
-    /** No new round begins; what is being done ends by itself, and is waited for some seconds. */
+    /** Stops scheduling new rounds, and waits a limited time for running tasks without interrupting them. */
     @Override
     public void stop() {
         running = false;
@@ -230,7 +234,7 @@ public final class BranchRecovery implements SmartLifecycle {
         return running;
     }
 
-    /** It runs as long as branches may be in doubt: longer than {@link BranchDrain} waits for their outcome. */
+    /** Stops after {@link BranchDrain}, so that recovery keeps running while the drain waits for outcomes. */
     @Override
     public int getPhase() {
         return BranchDrain.PHASE - 1;

@@ -28,8 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Where units of work begin and end: it ties what a thread does in a transaction to the branch, and the branch to what
- * the answer of the call, or the commit request, says of it (rule L8). Safe for use by several threads.
+ * Begins and ends units of work. It ties a thread's work in a transaction to the branch, and reports that branch for
+ * the call's response or the commit request (rule L8). This class is thread-safe.
  */
 public final class BranchWork {
 
@@ -46,10 +46,10 @@ public final class BranchWork {
     private final List<Runnable> afterWork = new CopyOnWriteArrayList<>();
 
     /**
-     * The work in the branches of one participant.
+     * Creates an instance for one participant.
      *
      * @param dataSource the name of the participant's data source, for messages
-     * @param access creates the access of a unit to its branch
+     * @param access creates a unit's access to its branch
      */
     public BranchWork(
             Branches branches,
@@ -66,7 +66,7 @@ public final class BranchWork {
         this.dataSource = dataSource;
     }
 
-    /** Has something done whenever a unit of work has ended, and again when the outcome of its branch is known. */
+    /** Registers an action to run after each unit of work, and again once the outcome of its branch is known. */
     public void afterWork(Runnable action) {
         afterWork.add(action);
     }
@@ -96,7 +96,7 @@ public final class BranchWork {
                 .isPresent();
     }
 
-    /** Whether a branch of this transaction is in hand and takes work. */
+    /** Returns whether this instance holds a branch with work for the transaction. */
     boolean hasWork(TransactionContext context) {
         return context.idIfBegun()
                 .flatMap(branches::find)
@@ -105,11 +105,11 @@ public final class BranchWork {
     }
 
     /**
-     * Begins a unit on this thread.
+     * Begins a unit of work on this thread.
      *
-     * @param manager the transaction manager whose transaction it will be
-     * @param isolation isolation level of the branch, counts for its first unit
-     * @throws BranchRefusedException when the branch takes no work
+     * @param manager the transaction manager that runs the unit's Spring transaction
+     * @param isolation the isolation level of the branch, which applies only to its first unit
+     * @throws BranchRefusedException if the branch rejects the work
      */
     UnitOfWork begin(
             TransactionContext context, PlatformTransactionManager manager, boolean readOnly, Isolation isolation) {
@@ -211,9 +211,9 @@ public final class BranchWork {
     }
 
     /**
-     * Checks that Spring's transaction of this unit works on the connection of the branch.
+     * Checks that the unit's Spring transaction uses the branch's connection.
      *
-     * @throws WorkOutsideBranchException when its manager is one of another data source
+     * @throws WorkOutsideBranchException if its transaction manager uses another data source
      */
     void requireItsConnection(UnitOfWork unit) {
         if (!unit.access().isUsedByCurrentTransaction()) {
@@ -226,9 +226,9 @@ public final class BranchWork {
     }
 
     /**
-     * Ends the unit of this thread.
+     * Ends this thread's unit of work.
      *
-     * @return whether the branch lives on with the work of the unit; otherwise the transaction is rollback-only
+     * @return whether the branch can still commit; if not, the transaction has been marked rollback-only
      */
     boolean end(UnitOfWork unit) {
         TransactionContext context = unit.context();
@@ -280,7 +280,7 @@ public final class BranchWork {
         }
     }
 
-    /** The last call to this participant asks for its vote before PREPARE. */
+    /** Prepares the branch and adds its early vote to the response, as requested by the last call. */
     private void prepareForAnswer(TransactionContext context) {
         failUnretriedAttempt(context);
         ownMember(context)
@@ -291,7 +291,7 @@ public final class BranchWork {
                         .ifPresent(vote -> context.reportOwn(member.withVote(vote))));
     }
 
-    /** Prepares the branch in which an initiator worked. */
+    /** Prepares the initiator's own branch. */
     Optional<BranchMember> prepareOwn(TransactionContext context) {
         return context.idIfBegun()
                 .flatMap(transaction -> ownMember(context).map(member -> {
@@ -310,14 +310,14 @@ public final class BranchWork {
         return vote;
     }
 
-    /** Rolls the branch back in which an initiator worked, prepared or not. */
+    /** Rolls back the initiator's own branch, prepared or not. */
     void rollBackOwn(TransactionContext context) {
         if (ownMember(context).isPresent()) {
             context.idIfBegun().ifPresent(branches::abort);
         }
     }
 
-    /** The member that this context has noted for the participant. */
+    /** Returns the member that the context has recorded for this participant. */
     private Optional<BranchMember> ownMember(TransactionContext context) {
         return context.ownMembers().stream()
                 .filter(member -> Objects.equals(member.participant(), identity.participant()))

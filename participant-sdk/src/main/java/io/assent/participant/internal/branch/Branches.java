@@ -25,9 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The branches of one participant that this instance has in hand: those that work, those that wait for a decision, and
- * for a moment those that a message is about. Bounded by the resource's capacity, by what the resource holds prepared,
- * and by the messages at work. Safe for use by several threads.
+ * The registry of the branches that this instance holds for one participant.
+ *
+ * <p>It contains active branches, branches that await a decision, and briefly any branch that a message refers to. Its
+ * size is bounded by the resource's capacity, the number of prepared branches in the resource, and the messages in
+ * progress. This class is thread-safe.
  */
 public final class Branches implements AutoCloseable {
 
@@ -47,11 +49,11 @@ public final class Branches implements AutoCloseable {
             Thread.ofVirtual().name("assent-callbacks-", 0).factory());
 
     /**
-     * No branches at first.
+     * Creates an empty registry.
      *
-     * @param peers how other members are asked when no coordinator tells the outcome
-     * @param firstLookup after which time a prepared branch asks for its outcome
-     * @param longestLookup the longest pause between its questions
+     * @param peers queries other members when no coordinator reports the outcome
+     * @param firstLookup the delay before a prepared branch first looks up its outcome
+     * @param longestLookup the maximum delay between lookups
      */
     public Branches(
             BranchResource resource,
@@ -68,31 +70,31 @@ public final class Branches implements AutoCloseable {
         this.longestLookup = longestLookup;
     }
 
-    /** The participant id. */
+    /** Returns the participant id. */
     public String participant() {
         return resource.participant();
     }
 
-    /** How many messages are worth working on at once: more would only wait for connections. */
+    /** Returns how many messages to process concurrently. Any more would only wait for connections. */
     int usefulThreads() {
         return resource.capacity() + 8;
     }
 
-    /** How many branches take work, running or not. */
+    /** Returns the number of branches that accept work, whether or not a unit is running. */
     long working() {
         return live.values().stream()
                 .filter(branch -> branch.work().isPresent() && branch.inDoubt().isEmpty())
                 .count();
     }
 
-    /** How many branches are prepared and wait for a decision. */
+    /** Returns the number of prepared branches that await a decision. */
     long prepared() {
         return live.values().stream()
                 .filter(branch -> branch.inDoubt().isPresent())
                 .count();
     }
 
-    /** How long the longest in doubt has been so, as far as this process knows; zero when none is. */
+    /** Returns how long the oldest in-doubt branch has been in doubt in this process, or zero if there is none. */
     public Duration longestInDoubt() {
         return live.values().stream()
                 .flatMap(branch -> branch.inDoubt().stream())
@@ -101,21 +103,21 @@ public final class Branches implements AutoCloseable {
                 .orElse(Duration.ZERO);
     }
 
-    /** The branch if this instance has it in hand. */
+    /** Returns the transaction's branch if this instance holds it. */
     Optional<LiveBranch> find(TransactionId transaction) {
         return Optional.ofNullable(live.get(transaction));
     }
 
-    /** All branches that this instance has in hand. */
+    /** Returns all branches that this instance holds. */
     List<LiveBranch> all() {
         return List.copyOf(live.values());
     }
 
     /**
-     * Begins a unit of work, when the one that runs in the branch has ended.
+     * Begins a unit of work, after waiting for any unit that is running in the branch.
      *
-     * @param start makes the unit that the role has granted, on what the branch is in the resource
-     * @throws BranchRefusedException when the branch takes no work, or no time is left
+     * @param start creates the unit on the resource's branch, once the protocol role has granted it
+     * @throws BranchRefusedException if the branch rejects the work or the deadline expires
      */
     <U extends LiveBranch.Unit> U begin(
             TransactionId transaction, LiveBranch.Terms terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
@@ -123,15 +125,15 @@ public final class Branches implements AutoCloseable {
     }
 
     /**
-     * Takes a message for this participant.
+     * Processes a message for this participant.
      *
-     * @return completed when it is answered, with nothing when it is left without a reply
+     * @return a future for the reply, which is empty if the message gets none
      */
     CompletableFuture<Optional<Reply>> receive(Message message) {
         return onBranch(message.transaction(), branch -> branch.receive(message));
     }
 
-    /** Rolls the branch back, prepared or not: the caller knows that the transaction aborts. */
+    /** Rolls back the branch, prepared or not. The caller must know that the transaction aborts. */
     public void abort(TransactionId transaction) {
         Optional<Reply> reply = receive(new Message.Abort(transaction, participant(), transaction.birthTerm()))
                 .getNow(Optional.empty());
@@ -145,17 +147,17 @@ public final class Branches implements AutoCloseable {
         return recentAborts.of(transaction);
     }
 
-    /** The transactions whose branch the resource lists as prepared. */
+    /** Returns the transactions whose branches the resource lists as prepared. */
     Set<TransactionId> listPrepared() {
         return Set.copyOf(resource.prepared());
     }
 
-    /** Returns the branch of this transaction, taking it in hand if necessary. */
+    /** Returns the transaction's branch, adding it to the registry if necessary. */
     LiveBranch takeInHand(TransactionId transaction) {
         return live.computeIfAbsent(transaction, this::unknown);
     }
 
-    /** Tells the branches at or below a horizon. */
+    /** Notifies the branches that are now at or below a horizon. */
     void horizonAdvanced() {
         for (LiveBranch branch : all()) {
             if (ledger.isForgotten(branch.transaction())) {
@@ -164,20 +166,20 @@ public final class Branches implements AutoCloseable {
         }
     }
 
-    /** The service ends: no new branches are taken from now on. Calls that join a branch still may. */
+    /** Rejects new branches from now on, for shutdown. Calls may still join an existing branch. */
     void takeNoMore() {
         ending = true;
     }
 
-    /** Whether no new branches are taken. */
+    /** Returns whether new branches are rejected because of a shutdown. */
     public boolean isEnding() {
         return ending;
     }
 
     /**
-     * Does something with the branch of a transaction.
+     * Applies a function to the transaction's branch.
      *
-     * @param work returns null when the branch has been dropped: it is done again with another object
+     * @param work returns null if the branch has been dropped, and is then retried with a new instance
      */
     private <T> T onBranch(TransactionId transaction, Function<LiveBranch, @Nullable T> work) {
         while (true) {
@@ -205,7 +207,7 @@ public final class Branches implements AutoCloseable {
                         dropped -> live.remove(transaction, dropped)));
     }
 
-    /** Waits for callbacks that run, and takes no more. */
+    /** Stops accepting callbacks and waits for those that are running. */
     @Override
     public void close() {
         callbackThreads.close();

@@ -9,8 +9,8 @@ import java.util.concurrent.Executor;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * The callbacks after commit and after completion that the units of one branch registered: they run, in that order, when
- * the outcome of the branch is known, on a thread of their own. They are lost when the process dies first.
+ * Holds the after-commit and after-completion callbacks that the units of one branch have registered. They run in that
+ * order on a separate thread once the branch's outcome is known, and are lost if the process dies first.
  */
 final class Callbacks {
 
@@ -25,7 +25,7 @@ final class Callbacks {
         kept.addAll(callbacks);
     }
 
-    /** Runs and forgets them if the branch is neither at work nor in doubt any more. */
+    /** Runs and clears the callbacks if the branch is no longer active or in doubt. */
     void runWhenOver(ParticipantBranch branch) {
         if (kept.isEmpty() || branch.isInDoubt() || branch.work() != null) {
             return;

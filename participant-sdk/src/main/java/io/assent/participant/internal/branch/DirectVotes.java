@@ -3,20 +3,22 @@ package io.assent.participant.internal.branch;
 import io.assent.protocol.message.Message;
 
 /**
- * Sends votes straight to the acceptors of a PAXOS_COMMIT transaction, which saves the way over the leader (section 3.2
- * of the protocol rules). It is never needed: a leader that hears nothing of acceptors relays the vote it was answered.
+ * Sends votes directly to the acceptors of a PAXOS_COMMIT transaction, which saves the hop through the leader (section
+ * 3.2 of the protocol rules).
+ *
+ * <p>This is only an optimization. If the leader hears nothing from the acceptors, it relays the vote from the reply.
  */
 @FunctionalInterface
 public interface DirectVotes {
 
-    /** Leaves all votes to the leader. */
+    /** Leaves all votes for the leader to relay. */
     DirectVotes NONE = prepare -> false;
 
     /**
-     * Sends the vote YES of a branch; returns at once. The branch is prepared, durably (Q5).
+     * Sends a branch's YES vote without blocking. The branch must be durably prepared (Q5).
      *
-     * @param prepare the message that is answered with this YES
-     * @return whether the vote is on its way to acceptors; otherwise nobody was told
+     * @param prepare the message to which this vote is the reply
+     * @return true if the vote is being sent to the acceptors, false if nothing was sent
      */
     boolean cast(Message.Prepare prepare);
 }

@@ -8,18 +8,18 @@ import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Finds resources that follow the unit's Spring transaction and would commit with it, before the outcome is known. */
+/** Detects other resources that would commit with a unit's Spring transaction, before the outcome is known. */
 final class ForeignResources {
 
-    /** Holders that only pass on the connection of the branch. */
+    /** Resource holders that only delegate to the branch's connection. */
     private static final Set<String> HARMLESS = Set.of("org.mybatis.spring.SqlSessionHolder");
 
     private ForeignResources() {}
 
     /**
-     * Refuses such resources.
+     * Rejects any such resource that is bound to the current thread.
      *
-     * @throws WorkOutsideBranchException naming the first one
+     * @throws WorkOutsideBranchException for the first one found
      */
     static void refuse(UnitOfWork unit) {
         Object own = unit.manager() instanceof ResourceTransactionManager manager ? manager.getResourceFactory() : null;

@@ -10,12 +10,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a participant is named and reached.
+ * The id and endpoints of a participant.
  *
  * @param participant the participant id
- * @param endpoint gives the URL to which coordinators send messages; throws while it is not known yet
- * @param fallbackEndpoint where they may send them when this instance is gone, or null
- * @param onePhase whether a branch that wrote its row can prove a one-phase commit
+ * @param endpoint supplies the URL to which coordinators send messages; throws while the URL is not yet known
+ * @param fallbackEndpoint the URL that coordinators may use if this instance is gone, or null
+ * @param onePhase whether a branch that has written its row can prove a one-phase commit
  */
 public record Identity(
         String participant,
@@ -23,13 +23,13 @@ public record Identity(
         @Nullable String fallbackEndpoint,
         boolean onePhase) {
 
-    /** The protocols that this participant speaks: all. */
+    /** The protocols that this participant supports, which is all of them. */
     static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
 
     /**
-     * Checks that the endpoint is known: without it nobody could be told of a branch.
+     * Checks that the endpoint is known, because a branch cannot be reported without it.
      *
-     * @throws IllegalStateException when it is not
+     * @throws IllegalStateException if it is not known
      */
     public void requireReachable() {
         if (endpoint.get().isEmpty()) {
@@ -37,7 +37,7 @@ public record Identity(
         }
     }
 
-    /** The member that stands for this work. */
+    /** Returns the member that reports the given work. */
     public BranchMember member(Work work, int seen, @Nullable Vote vote) {
         Member member = new Member(
                 participant,
@@ -51,7 +51,7 @@ public record Identity(
         return new BranchMember(member, seen);
     }
 
-    /** The member that makes the transaction abort although no branch of it lives here. */
+    /** Returns a member with a NO vote, which aborts the transaction although it has no live branch here. */
     public BranchMember refusing() {
         return BranchMember.of(
                 new Member(participant, endpoint.get(), fallbackEndpoint, PROTOCOLS, false, null, null, Vote.NO));

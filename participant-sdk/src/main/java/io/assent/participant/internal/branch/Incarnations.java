@@ -11,8 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which incarnations of groups belong to the participant's own coordinators: only for those it prepares before PREPARE,
- * so that a stranger's headers cannot hold locks for ever.
+ * Tracks which group incarnations belong to the participant's own coordinators.
+ *
+ * <p>A branch is prepared ahead of PREPARE only for those incarnations, so that headers from an unknown sender cannot
+ * hold locks forever.
  */
 public final class Incarnations {
 
@@ -25,13 +27,16 @@ public final class Incarnations {
     private final CoordinatorClient coordinators;
     private final AtomicLong asked = new AtomicLong(System.nanoTime() - REST.toNanos());
 
-    /** What the ledger knows, and what these coordinators tell. */
+    /** Creates an instance that consults the ledger first and then the coordinators. */
     public Incarnations(Ledger ledger, CoordinatorClient coordinators) {
         this.ledger = ledger;
         this.coordinators = coordinators;
     }
 
-    /** Whether the transaction was begun by our coordinators; asks them, now and then, when that is not known. */
+    /**
+     * Returns whether the participant's own coordinators began the transaction. If the ledger does not know, the
+     * coordinators are queried, subject to a rate limit.
+     */
     public boolean isOurs(TransactionId transaction) {
         if (!ledger.knows(transaction)) {
             askNowAndThen();
@@ -40,10 +45,10 @@ public final class Incarnations {
     }
 
     /**
-     * One of our coordinators began this transaction, or speaks for it: that is noted before anything is promised, because
-     * recovery would not find the branch otherwise.
+     * Persists the incarnation of a transaction that one of the participant's own coordinators began or vouches for.
+     * This must precede any promise to commit, because recovery would otherwise not find the branch.
      *
-     * @return whether it is noted now; false when it could not be written
+     * @return whether the incarnation is now known; false if it could not be persisted
      */
     public boolean learn(TransactionId transaction) {
         return ledger.learn(transaction.incarnationText());
@@ -58,9 +63,9 @@ public final class Incarnations {
     }
 
     /**
-     * Asks the coordinators which groups they host.
+     * Fetches the coordinators' groups and persists their incarnations.
      *
-     * @return whether one has answered
+     * @return whether a coordinator responded
      */
     boolean ask() {
         try {

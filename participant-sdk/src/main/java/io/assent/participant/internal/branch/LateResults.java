@@ -13,8 +13,8 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter
 import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 
 /**
- * Results that come after their method has returned. What is done for them runs on other threads when the unit has ended:
- * outside of the branch, and perhaps after the answer that had to tell of it.
+ * Rejects asynchronous results of {@code @Branch} methods. Their work would run on other threads after the unit has
+ * ended, outside the branch and possibly after the response that has to report it.
  */
 final class LateResults {
 
@@ -25,10 +25,10 @@ final class LateResults {
     private LateResults() {}
 
     /**
-     * Refuses such a result of a unit, so that its branch is rolled back.
+     * Throws if a unit's result is asynchronous, so that its branch is rolled back.
      *
-     * @param method its name
-     * @throws IllegalTransactionStateException naming the method
+     * @param method the method name, for the error message
+     * @throws IllegalTransactionStateException if the result is asynchronous
      */
     static void refuse(String method, @Nullable Object result) {
         if (result != null && (isLate(result) || (WEB_MVC && WebMvc.isLate(result)))) {
@@ -45,7 +45,7 @@ final class LateResults {
                 || ReactiveAdapterRegistry.getSharedInstance().getAdapter(null, result) != null;
     }
 
-    /** Only loaded where there is Spring MVC. */
+    /** Loaded only if Spring MVC is present. */
     private static final class WebMvc {
         static boolean isLate(Object result) {
             Object body = result instanceof HttpEntity<?> entity ? entity.getBody() : result;

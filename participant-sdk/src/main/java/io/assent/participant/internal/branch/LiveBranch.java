@@ -38,15 +38,17 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One branch that this instance has in hand: it takes one event at a time, lets the participant's role decide, and
- * carries out what it says on the resource. While a unit of work runs, messages are taken too; the role knows. Dropped as
- * soon as nothing would be lost with it: what counts is in the resource.
+ * The runtime of one branch that this instance holds.
+ *
+ * <p>It processes one event at a time, lets the participant's protocol role decide, and executes the resulting actions
+ * on the resource. Messages are also accepted while a unit of work runs, and the role accounts for that. An instance is
+ * dropped as soon as it holds nothing that would be lost, because the authoritative state is in the resource.
  */
 final class LiveBranch {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveBranch.class);
 
-    /** Between readings of the facts that must agree. */
+    /** The pause between two reads of the facts whose results must agree. */
     private static final Duration READING_PAUSE = Duration.ofMillis(100);
 
     /** Twice as long as a coordinator waits for all members to pre-commit. */
@@ -58,17 +60,17 @@ final class LiveBranch {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
 
-    /** Changed under the lock; who only looks does not wait for what is being done on the resource. */
+    /** Written under the lock. Volatile, so that readers do not wait for operations on the resource. */
     private volatile ParticipantBranch state;
 
     private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
     private Isolation isolation = Isolation.DEFAULT;
     private boolean dropped;
 
-    /** When the branch has been pre-committed for so long that no coordinator can be waiting for others. */
+    /** The time after which no coordinator can still be waiting for other members to pre-commit. */
     private volatile @Nullable Deadline patience;
 
-    /** The thread that holds leases for reading, and how many. */
+    /** The thread that holds read leases; {@code leases} counts them. */
     private @Nullable Thread reader;
 
     private int leases;
@@ -76,16 +78,16 @@ final class LiveBranch {
     /** Whether recovery has a task for this branch that has not finished. */
     private final AtomicBoolean recovering = new AtomicBoolean();
 
-    /** The unit that was granted, and runs. */
+    /** The running unit of work, if any. */
     private @Nullable Unit unit;
 
-    /** Who waits for a reply that the role owes after the end of the unit. */
+    /** The pending reply to a message that the role can handle only after the unit has ended. */
     private @Nullable CompletableFuture<Optional<Reply>> waiting;
 
     /**
-     * Whom a branch tells what, and how it is reminded.
+     * The collaborators that a branch reports to, and the schedule of its outcome lookups.
      *
-     * @param dropped is told once, when nothing would be lost with the branch any more
+     * @param dropped called once, when the branch no longer holds anything that would be lost
      */
     record Collaborators(
             NoticeCounters notices,
@@ -99,11 +101,11 @@ final class LiveBranch {
     @FunctionalInterface
     interface Unit {
 
-        /** Makes it end soon. May be called by any thread. */
+        /** Asks the unit to end soon. May be called from any thread. */
         void cancel();
     }
 
-    /** How work in a branch is asked for. */
+    /** The parameters of a request to work in a branch. */
     record Terms(@Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
 
     LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
@@ -113,22 +115,22 @@ final class LiveBranch {
         this.collaborators = collaborators;
     }
 
-    /** The transaction's id. */
+    /** Returns the transaction id. */
     TransactionId transaction() {
         return transaction;
     }
 
-    /** The work of the branch, live or prepared; empty when there is none, or it is not known. */
+    /** Returns the branch's live or prepared work, or empty if there is none or it is unknown. */
     Optional<Work> work() {
         return Optional.ofNullable(state.work());
     }
 
-    /** Since when it is prepared without knowing the outcome, and when to ask for it; empty when it is not. */
+    /** Returns the lookup schedule if the branch is in doubt, otherwise empty. */
     Optional<LookupPace> inDoubt() {
         return state.isInDoubt() ? Optional.of(collaborators.pace()) : Optional.empty();
     }
 
-    /** Does something while nobody else does anything with the branch. */
+    /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
     private <T extends @Nullable Object> T alone(Supplier<T> work) {
         lock.lock();
         try {
@@ -144,11 +146,11 @@ final class LiveBranch {
     }
 
     /**
-     * Begins a unit of work, when the one that runs has ended.
+     * Begins a unit of work, after waiting for any running unit to end.
      *
-     * @param start makes the unit that the role has granted
-     * @return the unit, or null when this branch has been dropped meanwhile: look for it again
-     * @throws BranchRefusedException when the role refuses it, or no time is left before the unit that runs has ended
+     * @param start creates the unit once the role has granted it
+     * @return the unit, or null if this branch has been dropped and must be looked up again
+     * @throws BranchRefusedException if the role rejects the work, or the deadline expires while another unit runs
      */
     <U extends Unit> @Nullable U begin(Terms terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
         return this.<@Nullable U>alone(() -> {
@@ -216,7 +218,7 @@ final class LiveBranch {
         });
     }
 
-    /** Returns whether the branch with this token still takes work. */
+    /** Returns whether the branch with this token still accepts work. */
     boolean isWorking(@Nullable String token) {
         return state.condition() instanceof BranchCondition.Working working
                 && Objects.equals(token, working.work().token());
@@ -238,7 +240,7 @@ final class LiveBranch {
         }
     }
 
-    /** Ends a lease after this action. */
+    /** Runs the action and ends a lease. */
     void endRead(Runnable action) {
         this.<@Nullable Void>alone(() -> {
             if (--leases == 0) {
@@ -250,11 +252,11 @@ final class LiveBranch {
     }
 
     /**
-     * Ends the unit of work. A message that waited for it is obeyed now.
+     * Ends the running unit of work, and processes any message that was waiting for it.
      *
-     * @param trouble for people, why the branch does not have all work of the unit; null when it has
-     * @param callbacks of the unit, which run when the outcome is known
-     * @return whether nothing stands against the branch: it may be prepared by now
+     * @param trouble a description of why the branch lacks some of the unit's work, or null if it has all of it
+     * @param callbacks the unit's callbacks, which run once the outcome is known
+     * @return whether the branch can still commit; it may already be prepared
      */
     boolean end(@Nullable String trouble, List<TransactionSynchronization> callbacks) {
         return alone(() -> {
@@ -270,10 +272,10 @@ final class LiveBranch {
     }
 
     /**
-     * Takes a message.
+     * Processes a message.
      *
-     * @return completed when the role has answered it, with nothing when it is left without a reply; null when this
-     *     branch has been dropped meanwhile
+     * @return a future for the role's reply, which is empty if the message gets none; or null if this branch has been
+     *     dropped
      */
     @Nullable
     CompletableFuture<Optional<Reply>> receive(Message message) {
@@ -300,10 +302,10 @@ final class LiveBranch {
     }
 
     /**
-     * Prepares the branch for the answer of a call, or for the initiator.
+     * Prepares the branch for an early vote in a call's response, or for the initiator.
      *
-     * @param token the branch that is meant
-     * @return the vote; empty when this is not that branch, or a unit runs in it
+     * @param token the token of the expected branch
+     * @return the vote, or empty if the token does not match or a unit is running
      */
     Optional<Vote> vote(@Nullable String token) {
         return alone(() -> {
@@ -316,12 +318,12 @@ final class LiveBranch {
         });
     }
 
-    /** Takes an event that nobody waits for. */
+    /** Processes an event that needs no reply. */
     void tell(BranchEvent event) {
         this.<@Nullable BranchAction>alone(() -> dropped ? null : perform(event));
     }
 
-    /** The resource lists it as prepared: if that is news, the outcome is asked for at once. */
+    /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */
     void foundPrepared() {
         boolean known = state.isInDoubt();
         tell(new BranchEvent.FoundPrepared(null, null));
@@ -351,9 +353,9 @@ final class LiveBranch {
     }
 
     /**
-     * Takes one event to its end: the report of an action is the next event.
+     * Processes an event to completion, feeding the result of each action back as the next event.
      *
-     * @return what the role says to who brought the event, at most one thing
+     * @return the role's reply to the source of the event, or null if there is none
      */
     private @Nullable BranchAction perform(BranchEvent first) {
         boolean doubted = state.isInDoubt();
@@ -397,7 +399,7 @@ final class LiveBranch {
         }
     }
 
-    /** Asks peers what they know of the transaction; what they say comes later. */
+    /** Sends inquiries to peers. Their replies arrive later as events. */
     private void ask(BranchAction.AskPeers question) {
         for (Member peer : question.peers()) {
             collaborators

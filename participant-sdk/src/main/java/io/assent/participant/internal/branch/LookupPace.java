@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** When a prepared branch asks for its outcome: first after a while, then ever less often. Safe for several threads. */
+/** Schedules the outcome lookups of a prepared branch, with an initial delay and backoff. Thread-safe. */
 final class LookupPace {
 
     private final Duration first;
@@ -20,23 +20,23 @@ final class LookupPace {
         this.pause = first;
     }
 
-    /** The branch is prepared now. */
+    /** Starts the schedule when the branch becomes prepared. */
     synchronized void start() {
         inDoubtSince = System.nanoTime();
         next = Deadline.in(first);
     }
 
-    /** The branch was found prepared by a process that knows nothing of it: it asks at once. */
+    /** Makes a lookup due immediately, for a prepared branch that this process has just discovered. */
     synchronized void hurry() {
         next = Deadline.in(Duration.ZERO);
     }
 
-    /** How long the branch has been prepared, as far as this process knows. */
+    /** Returns how long the branch has been prepared, as far as this process knows. */
     synchronized Duration age() {
         return next == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - inDoubtSince);
     }
 
-    /** Whether it is time to ask; if so, the next time is set. */
+    /** Returns whether a lookup is due, and if so schedules the next one. */
     synchronized boolean isDue() {
         if (next == null || !next.isOver()) {
             return false;

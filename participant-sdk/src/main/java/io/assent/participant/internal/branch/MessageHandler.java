@@ -24,15 +24,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Works on messages, each on a virtual thread of its own, but only so many at once as there are connections for. What
- * arrives again while it is being worked on is not worked on twice.
+ * Processes incoming messages, each on its own virtual thread.
+ *
+ * <p>Concurrency is limited according to the number of available connections. A duplicate of a message that is still
+ * being processed shares its result.
  */
 public final class MessageHandler implements ParticipantMessages, AutoCloseable {
 
-    /** How long after the first result others are waited for. */
+    /** How long to wait for further results after the first one. */
     private static final Duration LINGER = Duration.ofMillis(20);
 
-    /** How long a request is kept waiting for its first result. */
+    /** How long a request waits for its first result. */
     private static final Duration PATIENCE = Duration.ofSeconds(9);
 
     private static final Logger LOG = LoggerFactory.getLogger(MessageHandler.class);
@@ -47,9 +49,9 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             Thread.ofVirtual().name("assent-message-", 0).factory());
 
     /**
-     * Answers for the branches of one participant.
+     * Creates a handler for the branches of one participant.
      *
-     * @param directVotes how acceptors are told a vote
+     * @param directVotes sends votes to acceptors
      */
     public MessageHandler(
             Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes) {
@@ -60,7 +62,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         this.permits = new Semaphore(branches.usefulThreads());
     }
 
-    /** The identity of a message (rule P5), with the rest that its answer depends on. */
+    /** The deduplication key: the identity of a message (rule P5) and the other fields that affect its reply. */
     private record Key(Message message) {
         static Key of(Message message) {
             return new Key(
@@ -112,7 +114,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         } finally {
             permits.release();
         }
-        // The answer may have to wait for the end of a unit of work; nobody waits here for it.
+        // The reply may have to wait for a unit of work to end, so do not block here.
         CompletableFuture<Void> unused = answer.thenAccept(reply -> {
             Optional<Reply> told = reply.map(given -> toldDirectly(message, given));
             atWork.remove(key);
@@ -121,8 +123,10 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     /**
-     * Who answers YES is durably prepared; from then on acceptors may hear of it, and of nothing but a YES (Q5). What
-     * they are to register is what the leader of the birth term names: nobody else proposes at ballot 0 (Q8).
+     * Sends a YES vote directly to the acceptors where that is allowed.
+     *
+     * <p>Acceptors may receive only YES, which implies that the branch is durably prepared (Q5). They must register the
+     * members named by the leader of the birth term, because no one else proposes at ballot 0 (Q8).
      */
     private Reply toldDirectly(Message message, Reply reply) {
         boolean direct = reply instanceof Reply.Voted voted
@@ -174,7 +178,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
     }
 
-    /** Waits for the messages that are worked on, and takes no more. */
+    /** Stops accepting messages and waits for those in progress. */
     @Override
     public void close() {
         threads.close();

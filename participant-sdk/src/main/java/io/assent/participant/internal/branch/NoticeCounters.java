@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts what is out of the ordinary, and logs as errors what somebody has to look at. Safe for use by several threads. */
+/** Counts unusual events on branches, and logs those that need an operator as errors. This class is thread-safe. */
 public final class NoticeCounters {
 
     private static final Logger LOG = LoggerFactory.getLogger(NoticeCounters.class);
@@ -15,20 +15,20 @@ public final class NoticeCounters {
     private final String participant;
     private final Map<Notice, Long> counts = new ConcurrentHashMap<>();
 
-    /** The notices of one participant. */
+    /** Creates the counters for one participant. */
     public NoticeCounters(String participant) {
         this.participant = participant;
     }
 
-    /** This happened to the branch of this transaction. */
+    /** Records a notice for the transaction's branch. */
     void noticed(TransactionId transaction, Notice notice) {
         noticed(transaction, notice, "The runbook says what to do");
     }
 
     /**
-     * This happened to the branch of this transaction.
+     * Records a notice for the transaction's branch, with specific advice.
      *
-     * @param advice what to do where it is an alert, a sentence without its full stop
+     * @param advice the remedy to log if the notice is an alert, as a sentence without the final period
      */
     void noticed(TransactionId transaction, Notice notice, String advice) {
         counts.merge(notice, 1L, Long::sum);
@@ -44,7 +44,7 @@ public final class NoticeCounters {
         }
     }
 
-    /** How often this was noticed since start. */
+    /** Returns how often the notice has occurred since startup. */
     long count(Notice notice) {
         return counts.getOrDefault(notice, 0L);
     }

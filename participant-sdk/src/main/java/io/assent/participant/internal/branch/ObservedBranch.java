@@ -18,9 +18,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A branch that remembers which call first worked in it. The messages that end it come from a coordinator, which knows no
- * traces: what they make the branch do is observed as part of that call. After a restart the call is not known, and
- * nothing is observed.
+ * A decorator that observes a branch's prepare, commit and rollback as children of the first call that worked in it.
+ *
+ * <p>The parent must be remembered because coordinators do not propagate traces. After a restart the call is unknown,
+ * and nothing is observed.
  */
 final class ObservedBranch implements ResourceBranch {
 

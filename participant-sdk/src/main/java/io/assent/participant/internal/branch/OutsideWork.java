@@ -5,10 +5,10 @@ import io.assent.participant.WorkOutsideBranchException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Refuses what would commit by itself inside a distributed transaction, and says what to do instead. */
+/** Creates the errors, with remedies, for work that would commit independently inside a distributed transaction. */
 public final class OutsideWork {
 
-    /** More of a statement would crowd the sentence. */
+    /** The maximum number of characters of a statement that an error message quotes. */
     private static final int SQL_LIMIT = 80;
 
     private static final String ON_PURPOSE = ". What is to stay whatever the outcome is, is done in a method with"
@@ -21,7 +21,7 @@ public final class OutsideWork {
         this.units = units;
     }
 
-    /** The refusal of a data source that is not the participant's, inside a branch. */
+    /** Returns the error for using a data source other than the participant's inside a branch. */
     public WorkOutsideBranchException ofOtherDatabase(String dataSource) {
         return new WorkOutsideBranchException("The data source \"" + dataSource + "\" is not the one of this service's"
                 + " participant: work with it inside a branch would not be part of the transaction. Use it before"

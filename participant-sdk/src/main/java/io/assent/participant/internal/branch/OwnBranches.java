@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** The branches of a participant, as the service sees them that begins a transaction or is called in one. */
+/** The {@link LocalBranches} of a service that is a participant. */
 public final class OwnBranches implements LocalBranches {
 
     private final BranchWork branchWork;
@@ -18,9 +18,9 @@ public final class OwnBranches implements LocalBranches {
     private final OrmSupport orm;
 
     /**
-     * The branches of the service's participant.
+     * Creates an instance for the service's participant.
      *
-     * @param manager gives the transaction manager whose request-wide resources are taken away
+     * @param manager provides the transaction manager whose request-scoped resources are suspended
      */
     public OwnBranches(
             BranchWork branchWork,

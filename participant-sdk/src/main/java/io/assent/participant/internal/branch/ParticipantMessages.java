@@ -4,16 +4,18 @@ import io.assent.protocol.message.MessageBatch;
 import io.assent.protocol.message.ReplyBatch;
 
 /**
- * Answers what coordinators send to this service. A bean of this type may be decorated: what happens around
- * {@link #answer} happens before a message is looked at and before its reply leaves.
+ * Handles the messages that coordinators send to this service.
+ *
+ * <p>The bean may be decorated. Code around {@link #answer} runs before a message is processed and before its reply is
+ * sent.
  */
 @FunctionalInterface
 public interface ParticipantMessages {
 
     /**
-     * Works on the messages concurrently.
+     * Processes the messages concurrently.
      *
-     * @return the replies that were ready in time, in any order; a message without one will be sent again
+     * @return the replies that were ready in time, in any order. The sender retries a message that gets no reply
      */
     ReplyBatch answer(MessageBatch batch);
 }

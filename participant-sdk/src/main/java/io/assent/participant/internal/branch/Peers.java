@@ -6,21 +6,24 @@ import io.assent.protocol.message.Reply;
 import java.util.function.Consumer;
 
 /**
- * Asks other members of a transaction what they know of it, when no coordinator tells (section 4 of the protocol rules).
- * Their answers decide money: only members that a coordinator has named are asked, with the secret of the cluster.
+ * Queries other members of a transaction for their state when no coordinator reports the outcome (section 4 of the
+ * protocol rules).
+ *
+ * <p>Their replies can decide a branch, so only members named by a coordinator are queried, authenticated with the
+ * cluster's secret.
  */
 @FunctionalInterface
 public interface Peers {
 
-    /** Asks nobody. */
+    /** Sends no inquiries. */
     Peers NONE = (peer, inquiry, told) -> {};
 
     /**
-     * Asks one peer; returns at once.
+     * Sends an inquiry to one peer without blocking.
      *
-     * @param peer who is asked, as a coordinator has named it
-     * @param inquiry names the asking branch
-     * @param told called once on another thread if the peer answers; never otherwise
+     * @param peer the peer, as named by a coordinator
+     * @param inquiry the inquiry, which identifies the inquiring branch
+     * @param told called once on another thread if the peer replies, and otherwise never
      */
     void ask(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> told);
 }

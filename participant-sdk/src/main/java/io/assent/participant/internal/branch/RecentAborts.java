@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why branches could not commit, for the people who want to know: kept in memory for the last {@value #KEPT} of them,
- * because the branch itself is let go of as soon as it is rolled back. Safe for use by several threads.
+ * Remembers why the last {@value #KEPT} failed branches could not commit, for diagnostics. A branch cannot hold the
+ * reason itself, because it is dropped as soon as it has rolled back. This class is thread-safe.
  */
 final class RecentAborts {
 
@@ -32,16 +32,16 @@ final class RecentAborts {
         private @Nullable String why;
     }
 
-    /** Why the branch of this transaction was rolled back, if that is remembered. */
+    /** Returns why the transaction's branch was rolled back, if the reason is still known. */
     synchronized Optional<String> of(TransactionId transaction) {
         return Optional.ofNullable(remembered.get(transaction)).map(known -> known.why);
     }
 
     /**
-     * Remembers why a branch can only roll back. Who asks for a vote, or for a commit in one phase, is never told no
-     * without a reason that an operator finds: it is logged, each once.
+     * Records why a branch must roll back. If the reply rejects a vote request or a one-phase commit, each distinct
+     * reason is also logged once, so that an operator can always find it.
      *
-     * @param answer what is said to who asked, or null
+     * @param answer the reply to the requester, or null
      */
     void explain(ParticipantBranch branch, @Nullable BranchAction answer) {
         String why = branch.why();
@@ -69,7 +69,7 @@ final class RecentAborts {
         }
     }
 
-    /** Why somebody is told NO or ABORTED; null when that is not what is said. */
+    /** Returns the reason for a NO or ABORTED reply, or null for any other reply. */
     private static @Nullable String refusal(@Nullable BranchAction answer, String why) {
         if (answer instanceof BranchAction.ReportVote own && own.vote() == Vote.NO) {
             return why;

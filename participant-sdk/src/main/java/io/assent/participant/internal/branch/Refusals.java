@@ -6,7 +6,7 @@ import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.participant.Refusal;
 import java.net.URI;
 
-/** What a refusal of the role means to the caller of a business method. */
+/** Creates the exceptions that the caller of a business method receives when a branch rejects its work. */
 final class Refusals {
 
     private Refusals() {}
@@ -39,7 +39,7 @@ final class Refusals {
         };
     }
 
-    /** Another instance of the service holds the branch: the SDK at the caller repeats the call there. */
+    /** Returns the error for a branch that another instance holds. The caller's SDK resends the call there. */
     static BranchRefusedException heldAt(TransactionId transaction, String endpoint) {
         URI holder = URI.create(endpoint);
         return new BranchRefusedException(
@@ -51,7 +51,7 @@ final class Refusals {
                 URI.create(holder.getScheme() + "://" + holder.getRawAuthority()));
     }
 
-    /** Calls of one branch work one after the other, so that this one would wait until the transaction's time is up. */
+    /** Returns the error for a reentrant call. Calls to a branch run serially, so it would block until the timeout. */
     static BranchRefusedException waitsForItself(TransactionId transaction, String participant) {
         return new BranchRefusedException(
                 ProblemType.BRANCH_WAITING,
@@ -62,13 +62,13 @@ final class Refusals {
                         + " the database, not on the one that calls other services");
     }
 
-    /** The transaction takes no more work. */
+    /** Returns the error for a transaction that accepts no more work. */
     static BranchRefusedException over(TransactionId transaction, String why) {
         return new BranchRefusedException(
                 ProblemType.TRANSACTION_OVER, transaction, why + ". Abort the transaction and begin a new one");
     }
 
-    /** A query would miss the work of a prepared branch, which no connection can see until it commits. */
+    /** Returns the error for a query on a prepared branch, whose work no connection can see until it commits. */
     static BranchRefusedException unreadable(TransactionId transaction) {
         return new BranchRefusedException(
                 ProblemType.BRANCH_PREPARED,

@@ -10,13 +10,14 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One Spring transaction that works in a branch, on one thread: from a method annotated with {@code @Branch}, or from
- * any method with a transaction inside {@code @DistributedTransactional}. Used by its thread only, but for
- * {@link #cancel}.
+ * One Spring transaction that works in a branch. It belongs to a {@code @Branch} method, or to any transactional method
+ * inside {@code @DistributedTransactional}.
+ *
+ * <p>An instance is confined to its thread, except for {@link #cancel}.
  */
 final class UnitOfWork implements LiveBranch.Unit {
 
-    /** Longer words would crowd a message that carries many. */
+    /** The maximum length of a failure description, since one message may carry many of them. */
     private static final int TROUBLE_LIMIT = 500;
 
     private final TransactionContext context;
@@ -55,7 +56,7 @@ final class UnitOfWork implements LiveBranch.Unit {
         return branch;
     }
 
-    /** The transaction manager whose transaction the unit is. */
+    /** Returns the transaction manager that runs the unit's Spring transaction. */
     PlatformTransactionManager manager() {
         return manager;
     }
@@ -64,7 +65,7 @@ final class UnitOfWork implements LiveBranch.Unit {
         return access;
     }
 
-    /** Whether Spring has suspended it, so that what runs now is not part of the branch. */
+    /** Returns whether Spring has suspended the unit, so that the current work is not part of the branch. */
     boolean isSuspended() {
         return suspended;
     }
@@ -74,36 +75,40 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /**
-     * This Spring transaction is the unit.
+     * Associates the unit with its Spring transaction.
      *
-     * @param name bean name of its manager
+     * @param name the bean name of the transaction manager
      */
     void startAs(TransactionExecution transaction, String name) {
         execution = transaction;
         managerName = name;
     }
 
-    /** Bean name of its transaction manager, once Spring's transaction has begun. */
+    /** Returns the bean name of the transaction manager, which is set once the Spring transaction has begun. */
     String managerName() {
         return managerName;
     }
 
-    /** Whether this Spring transaction is the unit, and not one inside of it. */
+    /** Returns whether the given Spring transaction is the unit's own, rather than one inside it. */
     boolean is(TransactionExecution transaction) {
         return execution == transaction;
     }
 
-    /** Whether Spring's transaction has begun. */
+    /** Returns whether the Spring transaction has begun. */
     boolean hasStarted() {
         return execution != null;
     }
 
-    /** The unit belongs to a method with {@code @Branch}, which ends it. */
+    /**
+     * Marks the unit as owned by a {@code @Branch} method, whose advice ends it.
+     */
     void advise() {
         advised = true;
     }
 
-    /** Whether a method with {@code @Branch} ends it; otherwise it ends with its Spring transaction. */
+    /**
+     * Returns whether a {@code @Branch} method ends the unit. Otherwise it ends with its Spring transaction.
+     */
     boolean isAdvised() {
         return advised;
     }
@@ -125,12 +130,12 @@ final class UnitOfWork implements LiveBranch.Unit {
         return undone;
     }
 
-    /** Whether Spring's transaction has ended, and its work may commit. */
+    /** Returns whether the Spring transaction has completed successfully, so that its work may commit. */
     boolean isCompletedWell() {
         return completedWell;
     }
 
-    /** Its method threw this. */
+    /** Records the exception that the unit's method threw. */
     void failed(Throwable thrown) {
         failure = thrown.toString();
     }
@@ -160,7 +165,7 @@ final class UnitOfWork implements LiveBranch.Unit {
         return words.length() > TROUBLE_LIMIT ? words.substring(0, TROUBLE_LIMIT) + "..." : words;
     }
 
-    /** Hands the kept callbacks over to who will run them: each is run once. */
+    /** Removes and returns the retained callbacks, so that each runs only once. */
     List<TransactionSynchronization> handOver() {
         List<TransactionSynchronization> callbacks = List.copyOf(kept);
         kept.clear();

@@ -13,12 +13,14 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Which unit of work runs on which thread. A transaction's context may travel to other threads; its branch does not: a
- * thread may work in it only where the request, or the initiator's method, entered.
+ * Tracks which unit of work runs on which thread.
+ *
+ * <p>A transaction's context may be propagated to other threads, but its branch is not. Only the thread on which the
+ * request or the initiating method entered the transaction may work in the branch.
  */
 public final class UnitsOfWork {
 
-    /** A thread that may work in the branch of a transaction. */
+    /** The state of a thread that may work in a transaction's branch. */
     private static final class Place {
         private final TransactionContext context;
         private final boolean implicit;
@@ -36,14 +38,14 @@ public final class UnitsOfWork {
         }
     }
 
-    // Like Spring's own transaction, what a thread works in belongs to the thread.
+    // Thread-bound, like Spring's own transaction.
     private static final ThreadLocal<@Nullable Place> PLACES = new ThreadLocal<>();
 
     /**
-     * Work that stays whatever the outcome is, because the application says so.
+     * Marks work that the application has declared independent of the transaction's outcome.
      *
-     * @param context the transaction in which it is done
-     * @param unit the one that had begun before; what a later one does is in the branch again
+     * @param context the transaction in which the work runs
+     * @param unit the unit that had already begun, if any. The work of a later unit is part of the branch again
      */
     private record Apart(
             TransactionContext context, @Nullable UnitOfWork unit) {}
@@ -53,33 +55,33 @@ public final class UnitsOfWork {
     private final Supplier<Optional<BranchWork>> branchWork;
 
     /**
-     * The units of one service.
+     * Creates an instance for one service.
      *
-     * @param branchWork gives where they begin and end; empty in a service without a participant id
+     * @param branchWork supplies the component that begins and ends units, or empty without a participant id
      */
     public UnitsOfWork(Supplier<Optional<BranchWork>> branchWork) {
         this.branchWork = branchWork;
     }
 
-    /** Where units begin and end; empty in a service without a participant id. */
+    /** Returns the component that begins and ends units, or empty if the service has no participant id. */
     Optional<BranchWork> branchWork() {
         return branchWork.get();
     }
 
     /**
-     * Lets this thread work in the branch of the transaction that came with a request, in methods with {@code @Branch}.
+     * Allows {@code @Branch} methods on this thread to work in the branch of a received transaction.
      *
-     * @param answered tells whether the answer of the request is under way, so that it can name no branch any more
-     * @throws IllegalTransactionStateException when a unit of another transaction has begun on the thread
+     * @param answered reports whether the response is already being sent, and so can no longer name a branch
+     * @throws IllegalTransactionStateException if a unit of another transaction has begun on this thread
      */
     public Scope enterRequest(TransactionContext context, BooleanSupplier answered) {
         return enter(new Place(context, false, answered));
     }
 
     /**
-     * Lets this thread work in the branch of a transaction: every Spring transaction that begins on it becomes a unit.
+     * Allows this thread to work in a transaction's branch, with every Spring transaction that it begins as a unit.
      *
-     * @throws IllegalTransactionStateException when a unit of another transaction has begun on the thread
+     * @throws IllegalTransactionStateException if a unit of another transaction has begun on this thread
      */
     public Scope enterMethod(TransactionContext context) {
         Place before = PLACES.get();
@@ -94,7 +96,7 @@ public final class UnitsOfWork {
                 throw new IllegalTransactionStateException("A distributed transaction cannot begin inside the Spring"
                         + " transaction of another one: its work would become part of that");
             }
-            return () -> {}; // The unit that runs has everything in it.
+            return () -> {}; // The running unit already covers all of the work.
         }
         PLACES.set(place);
         return () -> {
@@ -187,18 +189,18 @@ public final class UnitsOfWork {
         }
     }
 
-    /** The unit that has begun on this thread, suspended or not. */
+    /** Returns the unit that has begun on this thread, even if it is suspended. */
     Optional<UnitOfWork> current() {
         Place place = PLACES.get();
         return place == null ? Optional.empty() : Optional.ofNullable(place.unit);
     }
 
-    /** The unit to which work on this thread belongs now. */
+    /** Returns this thread's unit, unless it is suspended. */
     Optional<UnitOfWork> active() {
         return current().filter(unit -> !unit.isSuspended());
     }
 
-    /** What this thread does from now on is meant to stay whatever the outcome of its transaction is. */
+    /** Marks this thread's work as independent of the transaction's outcome until the scope is closed. */
     Scope setApart() {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
@@ -215,7 +217,7 @@ public final class UnitsOfWork {
         };
     }
 
-    /** Whether {@link #setApart} counts for what this thread does now. */
+    /** Returns whether {@link #setApart} applies to this thread's current work. */
     boolean isSetApart() {
         Apart apart = APART.get();
         return apart != null
@@ -223,34 +225,34 @@ public final class UnitsOfWork {
                 && apart.unit == current().orElse(null);
     }
 
-    /** Whether what this thread changes outside of a unit may stay whatever the outcome is. */
+    /** Returns whether this thread's changes outside a unit may commit regardless of the outcome. */
     public boolean mayCommitAlone() {
-        // BranchListener has seen this transaction begin, and lets only those write that are meant to stand alone.
+        // BranchListener saw this transaction begin, and allows read-write transactions only if they are independent.
         boolean meant = TransactionSynchronizationManager.isActualTransactionActive()
                 ? !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
                 : current().isPresent();
         return isSetApart() || active().isEmpty() && meant || BeanCreation.isUnderWay();
     }
 
-    /** Whether this thread may work in the branch of this transaction. */
+    /** Returns whether this thread may work in the transaction's branch. */
     boolean mayWork(TransactionContext context) {
         Place place = PLACES.get();
         return place != null && place.context == context;
     }
 
-    /** Whether every Spring transaction of this thread is a unit of the branch of this transaction. */
+    /** Returns whether every Spring transaction on this thread becomes a unit in the transaction's branch. */
     boolean isImplicit(TransactionContext context) {
         Place place = PLACES.get();
         return place != null && place.context == context && place.implicit;
     }
 
-    /** Whether the answer of the request that this thread serves is under way. */
+    /** Returns whether the response to this thread's request is already being sent. */
     boolean isAnswered() {
         Place place = PLACES.get();
         return place != null && place.answered.getAsBoolean();
     }
 
-    /** The unit has begun on this thread. */
+    /** Binds a unit that has begun to this thread. */
     void begun(UnitOfWork unit) {
         Place place = PLACES.get();
         if (place == null || place.context != unit.context() || place.unit != null) {
@@ -259,7 +261,7 @@ public final class UnitsOfWork {
         place.unit = unit;
     }
 
-    /** The unit of this thread has ended. */
+    /** Unbinds a unit that has ended from this thread. */
     void ended(UnitOfWork unit) {
         Place place = PLACES.get();
         if (place == null || place.unit != unit) {
