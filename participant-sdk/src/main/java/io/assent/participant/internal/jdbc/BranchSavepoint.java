@@ -5,19 +5,19 @@ import java.sql.Savepoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A savepoint in a branch, set by SQL.
+ * A savepoint in a branch, managed with SQL statements.
  *
- * @param number of the savepoint in its session
- * @param identifier by which the database knows it
- * @param name that the application gave it, or null
+ * @param number the savepoint's sequence number within its session
+ * @param identifier the savepoint's name in the database
+ * @param name the name that the application gave it, or null
  */
 record BranchSavepoint(
         int number, String identifier, @Nullable String name) implements Savepoint {
 
     /**
-     * The savepoint that was given out for a branch.
+     * Casts a savepoint that was created in a branch.
      *
-     * @throws SQLException when it is another kind of savepoint
+     * @throws SQLException if it is another kind of savepoint
      */
     static BranchSavepoint of(@Nullable Object savepoint) throws SQLException {
         if (savepoint instanceof BranchSavepoint ours) {

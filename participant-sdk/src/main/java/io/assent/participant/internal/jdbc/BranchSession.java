@@ -106,7 +106,7 @@ final class BranchSession implements BranchAccess {
         }
     }
 
-    /** The application has closed this handle. */
+    /** Called when the application has closed the given handle. */
     void released(BranchConnection handle) {
         endIfReading();
         Runnable action = onRelease;

@@ -7,17 +7,17 @@ import java.util.Optional;
 import javax.transaction.xa.Xid;
 
 /**
- * The X/Open name of a branch: the transaction's 25 bytes and the participant id.
+ * The XID of a branch, made of the 25 bytes of the transaction id and the participant id.
  *
- * @param transaction the transaction
+ * @param transaction the transaction id
  * @param participant the participant id
  */
 record BranchXid(TransactionId transaction, String participant) implements Xid {
 
-    /** "ASST": whatever else the database lists as prepared is not ours. */
+    /** "ASST" in ASCII. A prepared transaction with any other format id does not belong to Assent. */
     static final int FORMAT_ID = 0x41535354;
 
-    /** The transaction of this name, if it is the name of a branch of the participant. */
+    /** Returns the transaction id in the XID, or empty if the XID is not that of a branch of the participant. */
     static Optional<TransactionId> transactionOf(Xid xid, String participant) {
         boolean ours = xid.getFormatId() == FORMAT_ID
                 && Arrays.equals(xid.getBranchQualifier(), participant.getBytes(StandardCharsets.US_ASCII))

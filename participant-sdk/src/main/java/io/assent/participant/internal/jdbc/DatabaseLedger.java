@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a participant knows durably apart from its branches (table {@code assent_meta}): the participant id to which its
- * database is bound, the incarnations of groups that its own coordinators spoke for, and the horizons below which
- * transactions are forgotten. Kept in memory too; safe for use by several threads.
+ * A {@link Ledger} that is stored in the table {@code assent_meta} and cached in memory.
+ *
+ * <p>The table holds the participant id to which the database is bound, the group incarnations that the participant's
+ * own coordinators have confirmed, and the horizons up to which transactions are forgotten. This class is thread-safe.
  */
 final class DatabaseLedger implements Ledger {
 
@@ -37,7 +38,7 @@ final class DatabaseLedger implements Ledger {
     private final Set<String> incarnations = ConcurrentHashMap.newKeySet();
     private final Map<String, String> horizons = new ConcurrentHashMap<>();
 
-    /** A ledger that knows nothing before {@link #open}. */
+    /** Creates a ledger that is empty until {@link #open} is called. */
     DatabaseLedger(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
         this.table = traits.tablePrefix() + "assent_meta";
         this.select = "SELECT meta_value FROM " + table + " WHERE meta_key = ?";
@@ -47,9 +48,9 @@ final class DatabaseLedger implements Ledger {
     }
 
     /**
-     * Binds the database to the participant when it is bound to none yet, and reads what is known.
+     * Loads the stored state, and binds the database to the participant if it is not yet bound.
      *
-     * @throws StartupRefusedException when the database belongs to another participant
+     * @throws StartupRefusedException if the database belongs to another participant
      */
     void open() throws SQLException {
         incarnations.addAll(all(INCARNATION));
@@ -71,8 +72,8 @@ final class DatabaseLedger implements Ledger {
     }
 
     /**
-     * Whether the transaction is at or below a horizon that this connection sees, whichever instance stored it. A
-     * horizon is stored before the rows at or below it are deleted.
+     * Returns whether the transaction is at or below a horizon that is visible to the connection, whichever instance
+     * stored it. A horizon is always stored before the rows at or below it are deleted.
      */
     static boolean isBelowHorizon(Connection connection, DatabaseTraits traits, TransactionId transaction)
             throws SQLException {
@@ -139,7 +140,7 @@ final class DatabaseLedger implements Ledger {
         return id.substring(0, TransactionId.INCARNATION_TEXT_LENGTH);
     }
 
-    /** Inserts the pair unless the key is there. */
+    /** Inserts the entry unless the key already exists. */
     private void put(String key, String value) throws SQLException {
         try {
             transactions.run(connection -> Sql.text(connection, select, key).isPresent()

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 
-/** The engines in which branches may live: those that come with the SDK, and those that others add. */
+/** Selects a dialect from the built-in ones and those that third parties have registered. */
 final class Dialects {
 
     private Dialects() {}
 
     /**
-     * A new dialect for the database behind this connection: one of it, with its guard, for all of the service.
+     * Returns a new dialect for the connection's database. The whole service must share this instance and its guard.
      *
-     * @throws StartupRefusedException when there is none
+     * @throws StartupRefusedException if no dialect supports the database
      */
     static Dialect of(Connection connection) throws SQLException {
         List<Dialect> known = SpringFactoriesLoader.forDefaultResourceLocation().load(Dialect.class);

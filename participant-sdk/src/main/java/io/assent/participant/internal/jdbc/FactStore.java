@@ -16,13 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rows of a participant's branches in its own database (section 1.7 of the protocol rules): F2, inserted inside the
- * branch and so visible if and only if it committed, and F3, the tombstone. Both have the same key, so that a database
- * holds at most one of them. F4, in a table of its own: that the decision is commit, and for whom. Safe for use by several threads.
+ * Stores the facts about a participant's branches in its own database (section 1.7 of the protocol rules).
+ *
+ * <p>F2 is a row inserted inside the branch, so it is visible if and only if the branch has committed. F3 is the
+ * tombstone. They share a primary key, so a database holds at most one of them. F4, in a separate table, records that
+ * the decision is commit and which members it covers.
+ *
+ * <p>This class is thread-safe.
  */
 final class FactStore {
 
-    /** How long the key of a row is waited for: as long as this, another connection of the branch holds it. */
+    /** The lock timeout for a row's key. If it expires, another connection of the branch holds the key. */
     private static final Duration KEY_WAIT = Duration.ofSeconds(1);
 
     private static final int DELETED_AT_ONCE = 500;
@@ -31,7 +35,7 @@ final class FactStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(FactStore.class);
 
-    /** What the row of a branch says. */
+    /** The fact that a branch's row records. */
     enum Row {
         /** F2: the branch committed. */
         COMMITTED,
@@ -47,7 +51,7 @@ final class FactStore {
     private final String knownTable;
 
     /**
-     * The rows of one participant.
+     * Creates the store for one participant.
      *
      * @param dataSource provides connections that belong to no branch
      */
@@ -61,10 +65,12 @@ final class FactStore {
     }
 
     /**
-     * Inserts the row F2 in the transaction of this connection, which is the branch. At or below a horizon that the
-     * database holds the branch must not go on (rule P7): it may have been committed once, and its row deleted.
+     * Inserts the row F2 inside the branch, on the given connection.
      *
-     * @return why it could not be inserted, or empty
+     * <p>A branch at or below a stored horizon must not continue (rule P7), because it may have committed earlier and
+     * had its row deleted.
+     *
+     * @return the obstacle that prevents the branch from continuing, or empty
      */
     Optional<Obstacle> insertInside(Connection branch, TransactionId transaction) {
         try {
@@ -83,9 +89,8 @@ final class FactStore {
     }
 
     /**
-     * Read after the insertion: if the key was only free because another instance had deleted the row, the horizon, which
-     * that one stored before, is seen now. Where the transaction of the connection may look at an older state of the
-     * database, another one is asked.
+     * Checks the horizon after the insert. If the key was free only because another instance deleted the row, the
+     * horizon that it stored beforehand is now visible. Uses another connection if this one may read an older snapshot.
      */
     private boolean isBelowHorizonOnceInserted(Connection connection, TransactionId transaction) throws SQLException {
         return dialect.seesLatest(connection.getTransactionIsolation())
@@ -105,8 +110,8 @@ final class FactStore {
     }
 
     /**
-     * Whether the row F2 stands in the transaction of this connection: all its work does then (rule P10). The row is read
-     * last: PostgreSQL prepares a transaction that an error has ended without a word, and rolls it back.
+     * Returns whether the row F2 exists in the connection's transaction, which proves that all of its work is intact
+     * (rule P10). The row is read last, because PostgreSQL silently rolls back a failed transaction on prepare.
      */
     boolean isInside(Connection branch, TransactionId transaction) throws SQLException {
         String condition = traits.intactCondition();
@@ -119,8 +124,8 @@ final class FactStore {
     }
 
     /**
-     * Inserts the tombstone F3 in a transaction of its own; durable when it returns. At or below a horizon that the
-     * database holds none is written (rule P7): the row that the branch may have had is deleted.
+     * Durably inserts the tombstone F3 in a separate transaction. No tombstone is written at or below a stored horizon
+     * (rule P7), because any row that the branch had may have been deleted.
      */
     TombstoneResult writeTombstone(TransactionId transaction) {
         try {
@@ -144,7 +149,7 @@ final class FactStore {
             if (!held && !dialect.isDuplicateKey(e)) {
                 throw e;
             }
-            connection.rollback(); // After an error PostgreSQL takes no other statement.
+            connection.rollback(); // After an error, PostgreSQL accepts no other statement.
             if (held) {
                 return TombstoneResult.KEY_HELD;
             }
@@ -155,9 +160,9 @@ final class FactStore {
     }
 
     /**
-     * Inserts F4 in a transaction of its own: the decision is commit. Durable when it returns true.
+     * Inserts F4, the commit decision, in a separate transaction. The row is durable if this method returns true.
      *
-     * @param members the members of the decision, empty where they are not known
+     * @param members the members of the decision, or an empty list if they are unknown
      */
     boolean writeKnown(TransactionId transaction, List<Member> members) {
         try {
@@ -181,7 +186,7 @@ final class FactStore {
         }
     }
 
-    /** It was written before, perhaps without members, which a look-up does not tell. */
+    /** Adds the members to an existing F4 row that has none, because an outcome lookup does not return them. */
     private boolean completeKnown(TransactionId transaction, String members) {
         try {
             transactions.run(connection -> Sql.execute(
@@ -198,9 +203,10 @@ final class FactStore {
     }
 
     /**
-     * The members of the decision that F4 holds, empty ones where they were not known; nothing when there is no F4.
+     * Returns the members recorded in F4, or an empty optional if there is no F4. The list is empty if the members were
+     * unknown.
      *
-     * @throws SQLException when it cannot be read now
+     * @throws SQLException if the row cannot be read at the moment
      */
     Optional<List<Member>> known(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> Sql.text(
@@ -209,28 +215,28 @@ final class FactStore {
     }
 
     /**
-     * The committed row of the branch, or empty when there is none.
+     * Returns the branch's committed row, or empty if there is none.
      *
-     * @throws SQLException when it cannot be read now
+     * @throws SQLException if the row cannot be read at the moment
      */
     Optional<Row> row(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> row(connection, transaction));
     }
 
     /**
-     * Whether the transaction is at or below a horizon that the database holds, so that its row may be deleted.
+     * Returns whether the transaction is at or below a stored horizon, so that its row may have been deleted.
      *
-     * @throws SQLException when that cannot be read now
+     * @throws SQLException if the horizon cannot be read at the moment
      */
     boolean isForgotten(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> DatabaseLedger.isBelowHorizon(connection, traits, transaction));
     }
 
     /**
-     * Deletes the rows of the transactions at or below this horizon.
+     * Deletes the rows of the transactions at or below the given horizon.
      *
-     * @param horizon upper bound of forgotten ids, 40 characters
-     * @throws SQLException when they could not be deleted now
+     * @param horizon the upper bound of forgotten ids, 40 characters long
+     * @throws SQLException if the rows cannot be deleted at the moment
      */
     int forget(String horizon) throws SQLException {
         String first = horizon.substring(0, TransactionId.INCARNATION_TEXT_LENGTH)
@@ -247,8 +253,8 @@ final class FactStore {
     }
 
     /**
-     * By their keys: when it deletes a range, MariaDB also waits for the first row behind it, which may be that of a branch
-     * in doubt.
+     * Deletes one batch of rows by primary key. A range delete on MariaDB would also wait for the first row after the
+     * range, which may belong to an in-doubt branch.
      */
     private int deleteSome(Connection connection, String table, String first, String last) throws SQLException {
         String own = " FROM " + table + " WHERE participant = ? AND transaction_id ";

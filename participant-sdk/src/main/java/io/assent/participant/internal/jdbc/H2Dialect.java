@@ -19,7 +19,7 @@ import javax.transaction.xa.Xid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** H2, embedded or in server mode, for one instance of the service. */
+/** The dialect for H2, embedded or in server mode. It supports only one instance of the service. */
 final class H2Dialect implements Dialect, BuiltInDialect {
 
     private static final Logger LOG = LoggerFactory.getLogger(H2Dialect.class);
@@ -48,7 +48,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         return "H2".equals(database.getDatabaseProductName());
     }
 
-    /** With H2's default, a commit that was acknowledged may be lost when the process is killed (section 1.8). */
+    /** Disables the write delay, with which a killed process can lose an acknowledged commit (section 1.8). */
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
         warnOfClosing(connection);
@@ -69,7 +69,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         }
     }
 
-    /** H2 runs the settings of its URL with every new connection, for the whole database. */
+    /** Rejects a write delay in the URL, which H2 would reapply to the whole database with every new connection. */
     @Override
     public void checkUrl(String url) {
         if (DELAYED.matcher(url).find()) {
@@ -132,10 +132,11 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     }
 
     /**
-     * Rolls back what is listed under the name of a branch that is over. The row of a prepared branch is inside of it:
-     * nobody sees it before the branch has ended. So what is listed although its row is seen is not that branch: H2 keeps
-     * the name of a branch that it settled after a restart, and after the next kill it lists under that name whatever was
-     * in flight in its place, work that never voted.
+     * Lists the prepared branches, and rolls back any entry that has the XID of a branch that has already ended.
+     *
+     * <p>A branch's row is not visible until the branch has ended, so an entry whose row is visible cannot be that
+     * branch. H2 retains the name of a branch that it completed after a restart. After the next crash, it lists under
+     * that name whichever transaction was in flight in the same slot, although that work never voted.
      */
     @Override
     public List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
@@ -150,14 +151,14 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         if (over.isEmpty()) {
             return listed;
         }
-        // A branch may have ended between the two readings.
+        // A branch may have ended between the listing and the check of its row.
         List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
         for (Xid branch : over) {
             listed.remove(branch);
             if (stillListed.stream().anyMatch(still -> isSame(still, branch))) {
                 LOG.warn("Work that never voted was listed as a branch that is over: {}", branch);
                 resource.rollback(branch);
-                // H2 rolls back what was listed on the connection since the last time.
+                // H2 rolls back only what the connection has listed since its last rollback, so list again.
                 Dialect.super.listPrepared(resource, wanted, ended);
             }
         }
@@ -170,7 +171,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                 && Arrays.equals(one.getBranchQualifier(), other.getBranchQualifier());
     }
 
-    /** On a fresh connection H2 rolls back what it has listed on that connection, and else does nothing. */
+    /** Lists the branch first, because on a new connection H2 ignores the rollback of a branch not listed there. */
     @Override
     public void rollBackPrepared(XAResource resource, Xid branch) throws XAException {
         if (Arrays.stream(resource.recover(XAResource.TMSTARTRSCAN | XAResource.TMENDRSCAN))

@@ -13,27 +13,29 @@ import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one connection at a time commit, prepare or roll back in an H2 database.
+ * Serializes commit, prepare and rollback across all connections to an H2 database.
  *
- * <p>Each of these has H2 put its tables, indexes, undo logs and the list of prepared transactions to the disk, as they
- * are one after the other ({@code MVStore#collectChangedMapRoots}), whatever other connections do meanwhile. Killed after
- * that, it may find the rows of another transaction as they were before its commit and the undo log as it was after it:
- * a branch that was prepared is gone, or half of a commit is there. And a transaction that ends frees its number before
- * it takes its name off the list, so that it may take off the name of a branch that was prepared under that number
- * meanwhile ({@code TransactionStore#endTransaction}). One at a time, neither can happen.
+ * <p>Each of these makes H2 write its tables, indexes, undo logs and list of prepared transactions to disk. H2 captures
+ * them one after the other ({@code MVStore#collectChangedMapRoots}) while other connections keep working. After a
+ * crash, another transaction's rows may then predate its commit while the undo log postdates it, which loses a prepared
+ * branch or leaves half of a commit.
  *
- * <p>Statements themselves run side by side, because they may wait for each other's locks. Those in auto-commit mode that
- * may change something get a transaction of their own, whose commit waits for its turn.
+ * <p>In addition, an ending transaction releases its number before it removes its name from the prepared list
+ * ({@code TransactionStore#endTransaction}). It can therefore remove the name of a branch that has been prepared under
+ * the same number in the meantime. Serialization prevents both problems.
+ *
+ * <p>Statements still run concurrently, because they may wait for each other's locks. An auto-commit statement that may
+ * modify data runs in an explicit transaction, whose commit is serialized.
  */
 final class H2Guard implements DatabaseGuard {
 
-    /** Methods of a connection that end a transaction, or may. */
+    /** The connection methods that may end a transaction. */
     private static final Set<String> ENDS =
             Set.of("commit", "rollback", "setAutoCommit", "setTransactionIsolation", "close", "abort");
 
     private final ReentrantLock turn = new ReentrantLock(true);
 
-    /** What is done while nobody else ends a transaction. */
+    /** A call that runs while no other connection is ending a transaction. */
     @FunctionalInterface
     private interface JdbcCall {
         @Nullable
@@ -88,7 +90,7 @@ final class H2Guard implements DatabaseGuard {
                 });
     }
 
-    /** Whether the statement changes nothing. */
+    /** Returns whether the statement only reads. */
     static boolean isRead(String sql) {
         return SqlEffect.of(sql) == SqlEffect.READS;
     }

@@ -6,16 +6,16 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
-/** Objects that stand for a JDBC object of the driver and see what is called on it. */
+/** Creates proxies that intercept calls to a driver's JDBC objects. */
 final class JdbcProxies {
 
     private JdbcProxies() {}
 
     /**
-     * A proxy of this type; it is equal to itself only.
+     * Creates a proxy of the given type with identity-based equality.
      *
-     * @param target what it stands for
-     * @param calls does what is called on it
+     * @param target the proxied object, which provides {@code toString}
+     * @param calls handles the intercepted calls
      */
     static <T> T of(Class<T> type, Object target, InvocationHandler calls) {
         InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
@@ -28,7 +28,7 @@ final class JdbcProxies {
                 Proxy.newProxyInstance(JdbcProxies.class.getClassLoader(), new Class<?>[] {type}, withIdentity));
     }
 
-    /** Passes a call on, and throws what it throws. */
+    /** Invokes the method on the target, and rethrows the target's own exception. */
     static @Nullable Object pass(Object target, Method method, Object @Nullable [] args) throws Throwable {
         try {
             return method.invoke(target, args);

@@ -8,8 +8,8 @@ import java.util.Properties;
 import java.util.regex.Pattern;
 
 /**
- * A JDBC URL that says what a pool says by its URL and, beside that, by its data source properties: an XA data source has
- * no other way to be told all of them.
+ * Merges a pool's data source properties into its JDBC URL, which is the only way to pass all of them to an XA data
+ * source.
  */
 final class JdbcUrl {
 
@@ -20,12 +20,12 @@ final class JdbcUrl {
     /**
      * Adds the properties to the URL.
      *
-     * @param type class of the XA data source that will read it; each driver reads URLs in its own way
+     * @param type the class name of the XA data source, because each driver parses URLs differently
      */
     static String with(String url, Properties properties, String type) {
         StringBuilder all = new StringBuilder(url);
         for (String name : properties.stringPropertyNames()) {
-            // MySQL's driver takes the property where both name it, the others the URL.
+            // If both specify a value, MySQL's driver prefers the property and the other drivers prefer the URL.
             if (type.startsWith("com.mysql.") || !isNamed(url, name)) {
                 String value = properties.getProperty(name);
                 if (url.startsWith(H2)) {

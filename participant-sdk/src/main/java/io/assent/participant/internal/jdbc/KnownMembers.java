@@ -4,7 +4,7 @@ import io.assent.protocol.Member;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The members of a decision as one text: a line for each, its participant id and, after a space, its endpoint. */
+/** Encodes the members of a decision as text, one per line: the participant id, a space, and the endpoint. */
 final class KnownMembers {
 
     private KnownMembers() {}

@@ -7,12 +7,14 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Short transactions of the participant's own, each on a connection of its own, outside of Spring and of branches. Their
- * queries see what others have committed, whatever isolation level the application has chosen for its connections.
+ * Runs the SDK's own short transactions, each on a separate connection, outside Spring transactions and branches.
+ *
+ * <p>Their queries see the latest committed data, regardless of the isolation level that the application has
+ * configured.
  */
 final class LocalTransactions {
 
-    /** Work inside of one transaction. */
+    /** Work that runs in one transaction. */
     @FunctionalInterface
     interface Work<T extends @Nullable Object> {
         T on(Connection connection) throws SQLException;
@@ -21,7 +23,7 @@ final class LocalTransactions {
     private final DataSource dataSource;
     private final Dialect dialect;
 
-    /** Isolation level of the data source's connections, {@link Connection#TRANSACTION_NONE} before it is known. */
+    /** The data source's default isolation level, or {@link Connection#TRANSACTION_NONE} until it is known. */
     private volatile int usualIsolation = Connection.TRANSACTION_NONE;
 
     LocalTransactions(DataSource dataSource, Dialect dialect) {
@@ -30,9 +32,9 @@ final class LocalTransactions {
     }
 
     /**
-     * Runs the work and commits it; rolls back when it throws.
+     * Runs the work and commits, or rolls back if the work throws.
      *
-     * @throws SQLException from the work, or when it is not certain that it was committed
+     * @throws SQLException if the work fails or the result of the commit is uncertain
      */
     <T extends @Nullable Object> T run(Work<T> work) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
@@ -52,9 +54,9 @@ final class LocalTransactions {
     }
 
     /**
-     * Runs one query, which needs no transaction around it.
+     * Runs a single query, without an explicit transaction if the connection is in auto-commit mode.
      *
-     * @throws SQLException from the query
+     * @throws SQLException if the query fails
      */
     <T extends @Nullable Object> T read(Work<T> query) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {

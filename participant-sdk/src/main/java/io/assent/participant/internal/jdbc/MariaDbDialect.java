@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Locale;
 
-/** MariaDB. From 10.5 on a prepared branch outlives its connection. */
+/** The dialect for MariaDB. It requires 10.5, the first version in which a prepared branch outlives its connection. */
 final class MariaDbDialect extends MySqlFamily {
 
     private static final int FIRST_MAJOR = 10;
@@ -27,7 +27,7 @@ final class MariaDbDialect extends MySqlFamily {
         return isMariaDb(database);
     }
 
-    /** MySQL's driver calls it MySQL; the version tells. */
+    /** Returns whether the server is MariaDB. MySQL's driver reports it as MySQL, so the version is checked too. */
     static boolean isMariaDb(DatabaseMetaData database) throws SQLException {
         return (database.getDatabaseProductName() + database.getDatabaseProductVersion())
                 .toLowerCase(Locale.ROOT)

@@ -9,7 +9,10 @@ import java.time.Duration;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** MySQL. From 8.0.30 on what is prepared and the binary log agree after a crash. */
+/**
+ * The dialect for MySQL. It requires 8.0.30, the first version in which prepared transactions are consistent with the
+ * binary log after a crash.
+ */
 final class MySqlDialect extends MySqlFamily {
 
     private volatile Prepared prepared = Prepared.BOUND_TO_CONNECTION;

@@ -12,19 +12,19 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What MariaDB and MySQL have in common: InnoDB, and XA as statements. */
+/** The base class of the MariaDB and MySQL dialects, which share InnoDB and the XA statements. */
 abstract class MySqlFamily implements Dialect, BuiltInDialect {
 
     private static final int DUPLICATE_KEY = 1062;
     private static final int LOCK_TIMEOUT = 1205;
     private static final int DEADLOCK = 1213;
 
-    /** MariaDB may put 5.5.5- before its own, for old clients. */
+    /** MariaDB may prefix its version with "5.5.5-" for old clients. */
     private static final Pattern VERSION = Pattern.compile("(?:5\\.5\\.5-)?(\\d+)\\.(\\d+)\\.(\\d+).*");
 
     private static final Logger LOG = LoggerFactory.getLogger(MySqlFamily.class);
 
-    /** Refuses a version before this one; drivers of one engine read those of the other wrongly. */
+    /** Fails startup on an older version. Queries the server, as each engine's driver misreads the other's version. */
     final void requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
         String version = Sql.text(connection, "SELECT VERSION()").orElse("");
         if (!isFrom(version, major, minor, patch)) {
@@ -34,7 +34,7 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
         }
     }
 
-    /** Whether what the server says of itself is this version or a later one. */
+    /** Returns whether the server's version string denotes the given version or a later one. */
     static boolean isFrom(String version, int... first) {
         Matcher numbers = VERSION.matcher(version);
         if (!numbers.matches()) {
@@ -46,7 +46,7 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
         return Arrays.compare(has, first) >= 0;
     }
 
-    /** Warns of settings with which a crash of the server's machine loses what was promised. */
+    /** Warns about settings with which a crash of the database host can lose acknowledged prepares and commits. */
     static void checkDurability(Connection connection) throws SQLException {
         if (Sql.number(connection, "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit") != 1) {
             LOG.warn("The database acknowledges prepared branches and commits before they are on the disk:"
@@ -73,7 +73,10 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
         return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == DEADLOCK;
     }
 
-    /** INNODB_TRX knows, but ten times a second only; a statement that commits implicitly is refused in a branch. */
+    /**
+     * Returns false, because INNODB_TRX is refreshed only ten times per second. These engines reject a statement that
+     * would commit a branch implicitly.
+     */
     @Override
     public final boolean knowsUncommittedChanges() {
         return false;
@@ -84,7 +87,7 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
         return true;
     }
 
-    /** The snapshot of a transaction is taken by its first query, not by an INSERT before that. */
+    /** Also true for REPEATABLE READ, because the snapshot is taken by the first query, not by a preceding INSERT. */
     @Override
     public final boolean seesLatest(int isolation) {
         return isolation <= Connection.TRANSACTION_REPEATABLE_READ;

@@ -9,8 +9,10 @@ import java.sql.Statement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that belongs to no branch. Each statement is looked at when it is run, not the connection when it is
- * opened: one that a thread has kept may meet a distributed transaction later.
+ * Guards a connection that belongs to no branch against writes during a distributed transaction.
+ *
+ * <p>The check runs for each statement rather than when the connection is opened, because a thread may keep a
+ * connection and enter a distributed transaction later.
  */
 final class OutsideConnection {
 
@@ -24,7 +26,7 @@ final class OutsideConnection {
         this.dataSource = dataSource;
     }
 
-    /** Watches a connection of this data source. */
+    /** Returns a guarded proxy for a connection of the given data source. */
     static Connection watch(Connection connection, WatchedDataSource dataSource) {
         return JdbcProxies.of(
                 Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
@@ -75,7 +77,7 @@ final class OutsideConnection {
         }
     }
 
-    /** Whether rows can be changed through what its query finds. */
+    /** Returns whether the statement produces updatable result sets. */
     static boolean isUpdatable(Statement statement) throws SQLException {
         return statement.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE;
     }

@@ -8,17 +8,19 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 
-/** PostgreSQL. An error inside a branch ends it there, unless it is rolled back to a savepoint. */
+/** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
 final class PostgresDialect implements Dialect, BuiltInDialect {
 
     private static final int FIRST_VERSION = 13;
 
     private static final String DUPLICATE_KEY = "23505";
 
-    /** No lock in time, deadlock, and a conflict that is as good as one under higher isolation levels. */
+    /** The SQL states for a lock timeout, a deadlock, and the equivalent conflict at higher isolation levels. */
     private static final Set<String> LOCK_TIMEOUTS = Set.of("55P03", "40P01", "40001");
 
-    /** Whether commits are acknowledged before they are durable, unless a transaction wants it otherwise. */
+    /**
+     * Whether {@code synchronous_commit} is off, so that commits are by default acknowledged before they are durable.
+     */
     private volatile boolean acknowledgesEarly;
 
     @Override
@@ -90,7 +92,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
         return true;
     }
 
-    /** A locking read counts as a change too: the server gives both a number of their own. */
+    /** A locking read also counts as a change, because the server assigns a transaction id for both. */
     @Override
     public boolean hasUncommittedChanges(Connection connection) throws SQLException {
         return Sql.number(connection, "SELECT (pg_current_xact_id_if_assigned() IS NOT NULL)::int") != 0;

@@ -48,7 +48,7 @@ final class PostgresSessionSettings implements SessionSettings {
         }
     }
 
-    /** Spares ordinary statements the search with the pattern. */
+    /** A cheap check that avoids the full pattern search for ordinary statements. */
     private static boolean mayBeSet(String sql) {
         return sql.indexOf(';') >= 0
                 || sql.contains("set_config")

@@ -12,19 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the database itself see to it that a query only reads: its functions may do anything. That costs two exchanges with
- * the server, so only queries with functions get it whose names say nothing. H2 knows no such sessions. Used by one thread
- * at a time.
+ * Makes the database enforce that a query only reads, since a function that it calls might write.
+ *
+ * <p>This costs two round trips, so it applies only to queries that call functions not known to be harmless. H2 has no
+ * read-only sessions. An instance is used by one thread at a time.
  */
 final class ReadOnlySession {
 
     private static final String SESSION = "SET SESSION TRANSACTION ";
 
-    /** What comes before READ ONLY and READ WRITE, by the name of the product. */
+    /** The statement prefix for READ ONLY and READ WRITE, by database product name. */
     private static final Map<String, String> ENGINES =
             Map.of("PostgreSQL", "SET SESSION CHARACTERISTICS AS TRANSACTION ", "MariaDB", SESSION, "MySQL", SESSION);
 
-    /** SQL's own name for "read-only transaction", in every engine. */
+    /** The standard SQL state for a write in a read-only transaction, which all engines use. */
     private static final String REFUSED = "25006";
 
     private static final Pattern CALL = Pattern.compile("([\\p{L}_][\\p{L}\\p{N}_$]*+|[\"`])\\s*\\(");
@@ -43,7 +44,7 @@ final class ReadOnlySession {
         this.connection = connection;
     }
 
-    /** Whether a query calls functions that may change something. */
+    /** Returns whether the query calls a function that might modify data. */
     static boolean isNeededFor(String sql) {
         Matcher calls = CALL.matcher(sql);
         while (calls.find()) {
@@ -54,7 +55,7 @@ final class ReadOnlySession {
         return false;
     }
 
-    /** From now on statements only read, or no longer only that; inside of a transaction nothing changes. */
+    /** Switches the session to read-only or read-write. Has no effect inside a transaction. */
     void set(boolean onlyReads) throws SQLException {
         if (readOnly == onlyReads || !connection.getAutoCommit() || onlyReads && connection.isReadOnly()) {
             return;
@@ -69,12 +70,12 @@ final class ReadOnlySession {
         }
     }
 
-    /** Whether this is the database's refusal of a change. */
+    /** Returns whether the database rejected a write because this class made the session read-only. */
     boolean hasRefused(SQLException failure) {
         return readOnly && REFUSED.equals(failure.getSQLState());
     }
 
-    /** The connection goes back to its pool as it came, or not at all. */
+    /** Restores read-write mode before the connection returns to its pool, or aborts the connection if that fails. */
     void leave() throws SQLException {
         try {
             set(false);

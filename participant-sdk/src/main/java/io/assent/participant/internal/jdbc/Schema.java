@@ -10,22 +10,22 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ScriptException;
 import org.springframework.jdbc.datasource.init.ScriptUtils;
 
-/** The tables of a participant in its own database. */
+/** Determines how the participant's tables in its database are handled at startup. */
 public enum Schema {
-    /** They are created at start where they are missing. */
+    /** Creates any missing tables at startup. */
     CREATE,
-    /** They must be there at start. */
+    /** Requires the tables to exist at startup. */
     VALIDATE,
-    /** Nobody looks at start: a tool creates them later. */
+    /** Neither creates nor validates the tables, which are left to a separate tool. */
     NONE;
 
     private static final String FOLDER = "io/assent/participant/schema/";
     private static final List<String> TABLES = List.of("assent_branch", "assent_known", "assent_meta");
 
     /**
-     * Creates the tables, or checks them.
+     * Creates or validates the tables.
      *
-     * @throws StartupRefusedException when they could not be created, or are not there
+     * @throws StartupRefusedException if the tables cannot be created or are missing
      */
     void apply(DataSource dataSource, Dialect dialect) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
@@ -38,7 +38,7 @@ public enum Schema {
     }
 
     private static void create(Connection connection, Dialect dialect) throws SQLException {
-        // PostgreSQL refuses a table that another instance creates at this moment: once for each table at most.
+        // PostgreSQL fails if another instance creates the same table concurrently, at most once per table.
         for (int left = TABLES.size(); ; left--) {
             try {
                 ScriptUtils.executeSqlScript(connection, new ClassPathResource(FOLDER + dialect.name() + ".sql"));
@@ -60,7 +60,7 @@ public enum Schema {
         }
     }
 
-    /** Whether the tables are there: a participant has used the database before, or a tool has made it ready for one. */
+    /** Returns whether all tables exist, because a participant or a migration tool has created them. */
     static boolean isIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             boolean found = isThere(connection);

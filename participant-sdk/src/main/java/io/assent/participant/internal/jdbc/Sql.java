@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Statements on a connection whose transaction the caller controls; the values of their parameters are texts. */
+/** Helpers that run statements with string parameters on a connection whose transaction the caller controls. */
 final class Sql {
 
     private Sql() {}
 
-    /** The first column of at most so many rows; 0 for all. */
+    /** Returns the first column of at most {@code rows} rows, or of all rows if {@code rows} is 0. */
     static List<String> column(Connection connection, int rows, String query, String... values) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(query)) {
             statement.setMaxRows(rows);
@@ -30,12 +30,12 @@ final class Sql {
         }
     }
 
-    /** The first column of the only row; nothing when there is none. */
+    /** Returns the first column of the first row, or empty if there is no row. */
     static Optional<String> text(Connection connection, String query, String... values) throws SQLException {
         return column(connection, 0, query, values).stream().findFirst();
     }
 
-    /** The first column of the first row as a number; 0 when there is no row. */
+    /** Returns the first column of the first row as a number, or 0 if there is no row. */
     static long number(Connection connection, String query) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(query)) {
@@ -49,7 +49,7 @@ final class Sql {
         }
     }
 
-    /** Runs a statement with parameters; returns how many rows it has changed. */
+    /** Executes a statement with parameters, and returns its update count. */
     static int execute(Connection connection, String sql, String... values) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             bind(statement, values).execute();
@@ -64,7 +64,7 @@ final class Sql {
         return statement;
     }
 
-    /** Refuses a version before this one. */
+    /** Fails startup if the database is older than the given version. */
     static void requireVersion(Connection connection, int major, int minor, Dialect dialect) throws SQLException {
         int hasMajor = connection.getMetaData().getDatabaseMajorVersion();
         int hasMinor = connection.getMetaData().getDatabaseMinorVersion();

@@ -1,15 +1,16 @@
 package io.assent.participant.internal.jdbc;
 
 /**
- * What SQL does to the database, as far as its text tells: a function or a view that changes something looks as if it
- * read. Where the text leaves room, it is taken for a change.
+ * The effect of SQL on the database, as far as its text shows.
+ *
+ * <p>A function or view that modifies data is classified as a read. Ambiguous text is classified as a change.
  */
 enum SqlEffect {
-    /** It changes nothing. */
+    /** Changes nothing. */
     READS,
-    /** It changes no row and locks none: it takes numbers from a sequence, or sets up the session. */
+    /** Neither changes nor locks rows, but may advance a sequence or configure the session. */
     TOUCHES_NO_ROW,
-    /** It may change rows or tables, or hold locks. */
+    /** May change rows or tables, or hold locks. */
     CHANGES;
 
     /** Returns the effect of all statements in the text. */

@@ -32,7 +32,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
             + "|\\$(?<tag>(?:[A-Za-z_]\\w*+)?)\\$.*?\\$\\k<tag>\\$|(?<word>[\\p{L}_][\\p{L}\\p{N}_$]*+)|\\S";
     private static final Pattern STANDARD = Pattern.compile("'[^']*+'" + REST, Pattern.DOTALL);
 
-    /** Strings in which a backslash takes a quotation mark its meaning, as in MariaDB. */
+    /** The syntax in which a backslash escapes a quote inside a string, as in MariaDB. */
     private static final Pattern WITH_ESCAPES =
             Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + REST, Pattern.DOTALL);
 
@@ -48,7 +48,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
         return new SqlText(sql, effect, reader.statements);
     }
 
-    /** Goes through the text, token by token, and keeps the last two. */
+    /** Scans the text token by token, remembering the last two tokens. */
     private static final class Reader {
         private static final String START = "";
 

@@ -21,11 +21,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * One XA branch. It holds a session from its opening until it is decided, on engines that need that, or until it is
- * prepared, on the others; whatever was prepared elsewhere, or before a restart, is ended on a spare session.
+ * A {@link ResourceBranch} that is an XA branch.
  *
- * <p>Where a prepared branch outlives its connection, a session on which something went wrong is closed before the facts
- * are read: nothing can come of it any more, and another session can end the branch.
+ * <p>It holds a session from its opening until it is prepared, or until it is decided if the engine requires that. A
+ * branch that was prepared elsewhere or before a restart is completed on a spare session.
+ *
+ * <p>If prepared branches outlive their connection, a session that has failed is closed before the facts are read. It
+ * can then have no further effect, and another session can complete the branch.
  */
 final class XaBranch implements ResourceBranch {
 
@@ -36,7 +38,7 @@ final class XaBranch implements ResourceBranch {
     private @Nullable XaLease lease;
     private boolean rowInserted;
 
-    /** Whether the session has been told that the work is over: H2 allows to say it twice, others do not. */
+    /** Whether XA end has been called. H2 allows a second call, but other engines do not. */
     private boolean ended;
 
     private @Nullable String objection;
@@ -98,7 +100,7 @@ final class XaBranch implements ResourceBranch {
         } catch (SQLException | XAException e) {
             opened.discard();
             if (e instanceof XAException refusal && refusal.errorCode == XAException.XAER_DUPID) {
-                return Optional.of(Obstacle.KEY_HELD); // MariaDB knows that another session works in it.
+                return Optional.of(Obstacle.KEY_HELD); // MariaDB detects that another session uses this XID.
             }
             LOG.warn("A branch could not be opened: transaction={}", xid.transaction(), e);
             return Optional.of(Obstacle.FAILED);
@@ -162,7 +164,7 @@ final class XaBranch implements ResourceBranch {
             int answer = open.session().resource().prepare(xid);
             if (answer != XAResource.XA_OK) {
                 refuse("XA prepare answered " + answer);
-                return PrepareResult.UNKNOWN; // It has written its row, so that it cannot be read-only.
+                return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
             }
         } catch (XAException e) {
             PrepareResult refused = refuse(words("XA prepare", e), e);
@@ -176,7 +178,7 @@ final class XaBranch implements ResourceBranch {
         return PrepareResult.PREPARED;
     }
 
-    /** A branch declared read-only has no row, so it could not prove a commit: it may not have written. */
+    /** Ends a read-only branch. It has no row to prove a commit, so it fails if it has written anything. */
     private PrepareResult leaveReadOnly(XaLease open) {
         limitOwnCalls();
         try {
@@ -207,7 +209,7 @@ final class XaBranch implements ResourceBranch {
         }
     }
 
-    /** The words of the database say more than those of its driver. */
+    /** Describes an XA failure, preferring the database's message because it is more informative than the driver's. */
     private static String words(String step, XAException e) {
         String said = e.getCause() instanceof SQLException cause ? cause.getMessage() : e.getMessage();
         return step + " failed with code " + e.errorCode + (said == null ? "" : ": " + said);
@@ -275,9 +277,11 @@ final class XaBranch implements ResourceBranch {
     }
 
     /**
-     * The facts are read while a session is held only after a prepare or commit on it that failed. Where closing it does no
-     * harm to a prepared branch, it is closed first. On H2 it is when they show nothing, so that nothing can still become
-     * of it, and they are read again.
+     * Reads the facts. A session is still held at this point only after a failed prepare or commit.
+     *
+     * <p>That session is closed first if closing it cannot harm a prepared branch. On H2, it is closed only if the
+     * facts show nothing or the connection is broken. The facts are then read again, when the session can no longer
+     * change them.
      */
     @Override
     public FactsRead readFacts() {
@@ -322,7 +326,7 @@ final class XaBranch implements ResourceBranch {
         return new FactsRead(facts, null, null, known.orElse(List.of()));
     }
 
-    /** Ends the branch on its own session; gives that back when the resource says that it did. */
+    /** Completes the branch on its own session, and releases the session if the resource confirms the completion. */
     private boolean end(XaLease held, XaCall call) {
         try {
             call.on(held.session().resource());

@@ -67,7 +67,10 @@ final class XaDataSources {
         }
     }
 
-    /** That of the driver which the pool uses: those of MariaDB and MySQL may take each other's place. */
+    /**
+     * Returns the XA data source class, preferring that of the pool's driver. The MariaDB and MySQL drivers can stand
+     * in for each other, so the URL alone does not decide.
+     */
     private static @Nullable String typeFor(@Nullable String driver, String url) {
         DatabaseDriver ofPool = Arrays.stream(DatabaseDriver.values())
                 .filter(known -> driver != null && driver.equals(known.getDriverClassName()))

@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 
-/** A database whose branches are XA branches, with its facts in itself. */
+/** A {@link BranchResource} for a database that runs branches through XA and stores their facts in its own tables. */
 final class XaDatabase implements BranchResource {
 
-    /** How long a server may take to notice that the connection of a prepared branch is closed. */
+    /** How long a server may take to notice that the connection of a prepared branch has closed. */
     private static final Duration DETACHING = Duration.ofSeconds(2);
 
     private static final Duration PAUSE = Duration.ofMillis(20);
@@ -35,7 +35,7 @@ final class XaDatabase implements BranchResource {
     private final FactStore facts;
     private final Dialect dialect;
 
-    /** The database of this participant. */
+    /** Creates the resource for the given participant. */
     XaDatabase(String participant, XaPool pool, FactStore facts, Dialect dialect) {
         this.participant = participant;
         this.pool = pool;
@@ -44,9 +44,9 @@ final class XaDatabase implements BranchResource {
     }
 
     /**
-     * Tries what would be needed after a crash, while somebody looks.
+     * Verifies at startup that prepared branches can be listed, so that a problem is noticed before a crash.
      *
-     * @throws StartupRefusedException when prepared branches cannot be listed
+     * @throws StartupRefusedException if prepared branches cannot be listed
      */
     void requireRecovery() {
         try {
@@ -85,7 +85,7 @@ final class XaDatabase implements BranchResource {
         return prepared(transaction -> true);
     }
 
-    /** Whether this branch is listed as prepared; looks at the row of no other one. */
+    /** Returns whether the transaction's branch is listed as prepared, without reading the rows of other branches. */
     boolean isPrepared(TransactionId transaction) {
         return !prepared(transaction::equals).isEmpty();
     }
@@ -121,24 +121,26 @@ final class XaDatabase implements BranchResource {
                     .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
                     .collect(Collectors.toSet());
         } catch (RuntimeException e) {
-            // H2 fails so when some other program has prepared a transaction under a name that is not an XID.
+            // H2 throws this if another application has prepared a transaction whose name is not an XID.
             XAException failure = new XAException(XAException.XAER_RMERR);
             failure.initCause(e);
             throw failure;
         }
     }
 
-    /** A call that ends a prepared branch. */
+    /** A call that commits or rolls back a branch. */
     @FunctionalInterface
     interface XaCall {
         void on(XAResource resource) throws XAException;
     }
 
     /**
-     * Ends a prepared branch on a session that did not prepare it. As long as the server has not noticed that the one
-     * which did is closed, it may say that there is no such branch and list it all the same: then this tries again.
+     * Completes a prepared branch on a session other than the one that prepared it.
      *
-     * @return whether the database said that it did
+     * <p>Until the server notices that the preparing session has closed, it may report the branch as unknown while
+     * still listing it. This method retries in that case.
+     *
+     * @return whether the database confirmed the completion
      */
     boolean endElsewhere(BranchXid xid, XaCall call) {
         Deadline patience = Deadline.in(DETACHING);

@@ -4,11 +4,11 @@ import java.sql.Connection;
 import java.util.function.Consumer;
 
 /**
- * An XA session lent by the pool, until {@link #giveBack} or {@link #discard}.
+ * An XA session that is borrowed from the pool until {@link #giveBack} or {@link #discard} is called.
  *
- * @param connection JDBC on the session, as the pool gives it
+ * @param connection the pool's JDBC connection for the session
  * @param session the session
- * @param ending tells the pool that the lease has ended, and whether the session can be used again
+ * @param ending notifies the pool that the lease has ended, and whether the session is reusable
  */
 record XaLease(Connection connection, XaSession session, Consumer<Boolean> ending) {
 
@@ -18,7 +18,7 @@ record XaLease(Connection connection, XaSession session, Consumer<Boolean> endin
         ending.accept(session.settle() && reusable);
     }
 
-    /** Closes the session for good: what it holds and did not promise is rolled back by the database. */
+    /** Closes the session permanently. The database rolls back any work on it that has not been prepared. */
     void discard() {
         session.terminate();
         ending.accept(false);

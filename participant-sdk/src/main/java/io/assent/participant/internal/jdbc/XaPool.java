@@ -17,8 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The XA sessions of a participant: a second pool beside the application's. Besides those for branches there are
- * {@value #SPARES} for recovery and the participant's tables, so that decisions can be carried out while every other session waits for one.
+ * The participant's pool of XA sessions, separate from the application's pool.
+ *
+ * <p>In addition to the sessions for branches, it has {@value #SPARES} for recovery and the participant's tables.
+ * Decisions can therefore be applied even while all other sessions are waiting for one.
  */
 final class XaPool implements AutoCloseable {
 
@@ -59,7 +61,7 @@ final class XaPool implements AutoCloseable {
         config.setMinimumIdle(1);
         config.setConnectionTimeout(wait.toMillis());
         config.setInitializationFailTimeout(-1);
-        config.setLeakDetectionThreshold(0); // A prepared branch keeps its session as long as the decision takes.
+        config.setLeakDetectionThreshold(0); // A prepared branch may keep its session until the decision.
         like.copy().accept(config);
         this.pool = new HikariDataSource(config);
     }
@@ -69,16 +71,16 @@ final class XaPool implements AutoCloseable {
         return pool;
     }
 
-    /** How many branches may have a session at once. */
+    /** Returns the maximum number of branches that can hold a session at once. */
     int branches() {
         return branches;
     }
 
     /**
-     * A session for a branch.
+     * Borrows a session for a branch.
      *
-     * @param atMost how long to wait for one; never longer than the pool's own limit
-     * @throws SQLException when none is free in time, or none can be opened
+     * @param atMost how long to wait for a session, capped by the pool's own limit
+     * @throws SQLException if no session becomes available in time or none can be opened
      */
     XaLease borrow(Duration atMost) throws SQLException {
         Duration patience = atMost.compareTo(wait) < 0 ? atMost : wait;
@@ -98,7 +100,7 @@ final class XaPool implements AutoCloseable {
         }
     }
 
-    /** A session for recovery: to list, commit or roll back what was prepared on another one. */
+    /** Borrows a session for recovery, to list, commit or roll back branches that another session has prepared. */
     XaLease borrowSpare() throws SQLException {
         XaLease spare = lease(() -> {});
         try {
@@ -131,8 +133,8 @@ final class XaPool implements AutoCloseable {
     }
 
     /**
-     * Closes the pool. Where that would roll prepared branches back it stays open as long as a session holds one: the end
-     * of the process leaves them prepared (section 1.8).
+     * Closes the pool, unless closing would roll back prepared branches and a session is still borrowed. The pool then
+     * stays open, because the end of the process leaves those branches prepared (section 1.8).
      */
     @Override
     public void close() {

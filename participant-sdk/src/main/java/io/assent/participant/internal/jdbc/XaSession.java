@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One XA connection of the pool. JDBC on it is guarded: while a branch is associated, nothing that is called on the
- * {@link #connection} ends the branch, and while the branch is prepared nothing closes the connection, whatever the pool
- * believes of it (rule P8).
+ * One pooled XA connection, with a JDBC proxy that protects its branch.
+ *
+ * <p>While a branch is associated, no call on the {@link #connection} ends it. While the session must keep a prepared
+ * branch, no call closes the connection, even if the pool tries to (rule P8).
  */
 final class XaSession {
 
@@ -39,10 +40,10 @@ final class XaSession {
     private boolean closed;
     private boolean closeWanted;
 
-    /** Number of the last savepoint. */
+    /** The number of the last savepoint. */
     private int savepoints;
 
-    /** Isolation level of the session, {@link Connection#TRANSACTION_NONE} while it is not known. */
+    /** The session's cached isolation level, or {@link Connection#TRANSACTION_NONE} if it is unknown. */
     private int isolation = Connection.TRANSACTION_NONE;
 
     /**
@@ -60,12 +61,12 @@ final class XaSession {
         this.networkTimeout = new NetworkTimeout(handle, timeout);
     }
 
-    /** The session behind a connection of the pool. */
+    /** Returns the session behind a pooled connection. */
     static XaSession of(Connection pooled) throws SQLException {
         return pooled.unwrap(XaSession.class);
     }
 
-    /** JDBC on this session; {@code unwrap(XaSession.class)} leads back here. */
+    /** Returns the session's JDBC connection, on which {@code unwrap(XaSession.class)} returns this session. */
     Connection connection() {
         return connection;
     }
@@ -81,7 +82,7 @@ final class XaSession {
         return networkTimeout;
     }
 
-    /** Starts a branch: from now on nothing that is called on the {@link #connection} ends it. */
+    /** Starts a branch. From now on, no call on the {@link #connection} ends it. */
     void begin(Xid branch) throws XAException, SQLException {
         if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             handle.setAutoCommit(false);
@@ -92,9 +93,9 @@ final class XaSession {
     }
 
     /**
-     * No branch is associated any more.
+     * Records that no branch is associated with the session any more.
      *
-     * @return whether the session can be used again
+     * @return whether the session is reusable
      */
     boolean leave() {
         inBranch = false;
@@ -120,7 +121,7 @@ final class XaSession {
         }
     }
 
-    /** The session holds a prepared branch from now on: it stays open. */
+    /** Records that the session holds a prepared branch, which defers any close until {@link #settle}. */
     void promise() {
         lock.lock();
         try {
@@ -131,9 +132,9 @@ final class XaSession {
     }
 
     /**
-     * The prepared branch is decided: the session is closed now if that was asked for meanwhile.
+     * Records that the prepared branch has been decided, and closes the session if a close was deferred.
      *
-     * @return whether it is still open
+     * @return whether the session is still open
      */
     boolean settle() {
         lock.lock();
@@ -148,7 +149,10 @@ final class XaSession {
         }
     }
 
-    /** Whether the driver has not seen the connection break. Nothing is sent: a prepared branch allows no statement. */
+    /**
+     * Returns whether the driver considers the connection open. Sends nothing to the database, because a prepared
+     * branch allows no statements.
+     */
     boolean isOpen() {
         try {
             return !handle.isClosed();
@@ -157,7 +161,7 @@ final class XaSession {
         }
     }
 
-    /** Closes the physical connection, whatever it holds: on H2 that rolls back. */
+    /** Closes the physical connection unconditionally. On H2, this rolls back even a prepared branch. */
     void terminate() {
         lock.lock();
         try {
@@ -186,7 +190,7 @@ final class XaSession {
         }
     }
 
-    /** The pool, or somebody, closes the connection. */
+    /** Handles a close by the pool or another caller, deferring it while a prepared branch must be kept. */
     private void close() {
         lock.lock();
         try {
@@ -233,7 +237,7 @@ final class XaSession {
         };
     }
 
-    /** It is asked for whenever a branch begins, and costs a round trip. */
+    /** Returns the isolation level from a cache, because it is queried for every branch and costs a round trip. */
     private int isolation(Method method) throws Throwable {
         if (isolation == Connection.TRANSACTION_NONE) {
             isolation = (Integer) Objects.requireNonNull(pass(method, null));
@@ -249,7 +253,7 @@ final class XaSession {
         return savepoint;
     }
 
-    /** Without a savepoint it means the whole transaction, which only a decision ends. */
+    /** Rolls back to a savepoint. A full rollback is ignored, because only the decision may end the branch. */
     private @Nullable Object rollBackTo(Object @Nullable [] args) throws SQLException {
         if (args != null) {
             dialect.rollBackTo(handle, BranchSavepoint.of(args[0]).identifier());

@@ -11,7 +11,7 @@ import javax.sql.XAConnection;
 import javax.sql.XADataSource;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** Opens XA connections for a pool that knows only JDBC: each connection is the proxy of an {@link XaSession}. */
+/** Adapts XA connections for a pool that supports only JDBC. Each connection is an {@link XaSession} proxy. */
 final class XaSessionSource extends AbstractDataSource {
 
     private final Supplier<XADataSource> xaDataSource;
