@@ -32,7 +32,7 @@ final class JdbcUrl {
                     all.append(';')
                             .append(name.toUpperCase(Locale.ROOT))
                             .append('=')
-                            .append(value.replace(";", "\\\\;"));
+                            .append(value.replace("\\", "\\\\").replace(";", "\\;"));
                 } else {
                     all.append(all.indexOf("?") < 0 ? '?' : '&').append(name).append('=');
                     all.append(type.startsWith("org.mariadb.") ? value : URLEncoder.encode(value, UTF_8));

@@ -1,0 +1,23 @@
+package io.assent.participant.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.Properties;
+import org.junit.jupiter.api.Test;
+
+class JdbcUrlTest {
+
+    @Test
+    void h2ReceivesAValueWithSemicolonsAndBackslashesUnchanged() throws SQLException {
+        Properties properties = new Properties();
+        properties.setProperty("init", "SET @one = 'a\\b'; SET @two = 'c'");
+
+        try (Connection connection =
+                DriverManager.getConnection(JdbcUrl.with("jdbc:h2:mem:", properties, "org.h2.jdbcx.JdbcDataSource"))) {
+            assertThat(Sql.text(connection, "SELECT CONCAT(@one, @two)")).contains("a\\bc");
+        }
+    }
+}
