@@ -20,7 +20,7 @@ public final class InitiatorHostNames implements EnvironmentPostProcessor {
     @Override
     public void postProcessEnvironment(ConfigurableEnvironment environment, SpringApplication application) {
         boolean open = Security.getProperty(SETTING) == null && System.getProperty(OLD_SETTING) == null;
-        if (open && environment.containsProperty("assent.coordinators")) {
+        if (open && SdkMode.of(environment) == SdkMode.ACTIVE) {
             Security.setProperty(SETTING, SECONDS);
         }
     }

@@ -33,7 +33,7 @@ class InitiatorHostNamesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "--assent.coordinators=http://127.0.0.1:1, -Dx=y, 5",
+        "--assent.coordinators[0]=http://127.0.0.1:1, -Dx=y, 5",
         "--assent.coordinators=http://127.0.0.1:1, -Dsun.net.inetaddr.ttl=7, 7",
         "--other=1, -Dx=y, 30"
     })
