@@ -5,11 +5,13 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Parses IP address literals. Only text with the shape of a literal is passed to {@link InetAddress}. */
+/** Parses IP address literals, without ever querying a name service. */
 final class IpAddresses {
 
+    private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
+
     /** Exactly four decimal numbers. Libraries disagree on the meaning of shorter, octal and hexadecimal forms. */
-    private static final Pattern V4 = Pattern.compile("(?:(?:0|[1-9][0-9]{0,2})\\.){3}(?:0|[1-9][0-9]{0,2})");
+    private static final Pattern V4 = Pattern.compile("(?:" + OCTET + "\\.){3}" + OCTET);
 
     private static final Pattern V6 = Pattern.compile("[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
 
@@ -21,7 +23,8 @@ final class IpAddresses {
             return Optional.empty();
         }
         try {
-            return Optional.of(InetAddress.getByName(text));
+            // In brackets, malformed text is an error instead of a host name.
+            return Optional.of(InetAddress.getByName(text.contains(":") ? "[" + text + "]" : text));
         } catch (UnknownHostException e) {
             return Optional.empty();
         }

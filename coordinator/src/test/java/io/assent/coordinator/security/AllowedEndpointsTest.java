@@ -46,6 +46,7 @@ class AllowedEndpointsTest {
         "*.bank-*, http://a.bank-a.evil.example/",
         "10.1.*, http://10.1.evil.example/",
         "10.1.*, http://10.1.example/",
+        "10.1.*, http://10.1.2.256/",
         "bank:8091, http://bank:8092/x",
         "bank:443, http://bank/x",
         "*.bank.internal, http://bank.internal/",
