@@ -16,6 +16,8 @@
     <properties>
         <!-- The main class of benchmarks.jar. -->
         <start-class>org.openjdk.jmh.Main</start-class>
+        <!-- Assembling that jar is slow and no test needs it, so only benchmarks/run requests it. -->
+        <benchmarks.skipJar>true</benchmarks.skipJar>
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
     </properties>
 
@@ -98,6 +100,7 @@
                 <configuration>
                     <!-- JMH starts further processes on this jar's class path, so nested jars would not do. -->
                     <finalName>benchmarks</finalName>
+                    <skip>${benchmarks.skipJar}</skip>
                     <createDependencyReducedPom>false</createDependencyReducedPom>
                     <filters combine.children="append">
                         <filter>
