@@ -1,7 +1,7 @@
 # The topology of ./demo --database postgres+mariadb in containers: three coordinators and two banks, the same command lines.
 # Build the jars first (mvn package), then: docker-compose up
 # With "docker-compose --profile monitoring up" also Prometheus (port 9090) and Grafana (port 3000), each on 127.0.0.1.
-# A coordinator's volume holds its log and its acceptors (docs/acceptors.md): delete all three volumes or none.
+# A coordinator's volume holds its log and its acceptors (docs/operating/acceptors.md): delete all three volumes or none.
 # The secrets are for trying things out: set ASSENT_SECRET (32 characters or more) and BANK_PASSWORD to some of your own.
 
 # The Temurin image contains neither wget nor curl, so the check uses only bash built-ins. Compose replaces $$ with $.

@@ -1,5 +1,5 @@
 # Required: image, allowedHosts, raft.certificate or raft.open, and one of clients, existingSecret and secret.
-# docs/running.md has complete examples.
+# docs/operating/cluster.md has complete examples.
 
 # The image that the Dockerfile of the repository builds.
 image:
@@ -16,7 +16,7 @@ nodes: 3
 secret: ""
 existingSecret: ""
 
-# Services and operators with their own credentials and roles (docs/security.md). Without a shared secret, one client must
+# Services and operators with their own credentials and roles (docs/operating/security.md). Without a shared secret, one client must
 # have the role NODE and an existingSecret. The coordinators use it to call each other.
 clients: []
 #  - name: bank-a
@@ -51,7 +51,7 @@ raft:
 # Lets only coordinators reach the port of their log. It needs a network plug-in that knows policies.
 networkPolicy: true
 
-# Further properties (docs/configuration.md), with dotted or nested keys. They override those that the chart sets.
+# Further properties (docs/reference/configuration.md), with dotted or nested keys. They override those that the chart sets.
 # Values are passed literally, except that $(POD) is replaced with the pod's name.
 settings: {}         # {assent.log.retention: 48h}
 

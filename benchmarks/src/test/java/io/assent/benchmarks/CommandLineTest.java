@@ -76,13 +76,13 @@ class CommandLineTest {
 
     @Test
     void an_option_stands_above_what_quick_changes() {
-        Settings settings = CommandLine.parse("--quick", "--window=7s", "--write=docs/performance.md")
+        Settings settings = CommandLine.parse("--quick", "--window=7s", "--write=docs/internals/performance.md")
                 .settings();
 
         assertThat(settings.quick()).isTrue();
         assertThat(settings.window()).isEqualTo(Duration.ofSeconds(7));
         assertThat(settings.rates()).containsExactly(80);
-        assertThat(settings.write()).isEqualTo(Path.of("docs/performance.md"));
+        assertThat(settings.write()).isEqualTo(Path.of("docs/internals/performance.md"));
     }
 
     @Test

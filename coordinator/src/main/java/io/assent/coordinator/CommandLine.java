@@ -30,8 +30,8 @@ final class CommandLine {
             Each is an argument (--assent.node.id=n1), a variable of the environment (ASSENT_NODE_ID=n1), or a line of
             application.yaml or application.properties in the working directory or in ./config.
 
-            The manual is the folder docs of the source: running.md tells how to run a cluster, configuration.md has
-            every setting. A node that runs describes its API at /swagger-ui.html.
+            See docs/operating/cluster.md to run a cluster, and docs/reference/configuration.md for all properties.
+            A running node serves its API documentation at /swagger-ui.html.
             """;
 
     private CommandLine() {}

@@ -28,7 +28,7 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestConstructor;
 
-/** Every answer and problem of {@code docs/api-answers.md} that one node can give, from a real coordinator. */
+/** Every answer and problem of {@code docs/reference/rest-api.md} that one node can give, from a real coordinator. */
 @SpringBootTest(
         classes = CoordinatorApplication.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,

@@ -25,7 +25,7 @@ class CommandLineTest {
 
     @Test
     void helpNamesSettingsAsTheManualDoes() throws IOException {
-        String manual = Files.readString(Path.of("..", "docs", "configuration.md"));
+        String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
 
         List<MatchResult> settings =
                 SETTING.matcher(answer("--server.port=0", "--help")).results().toList();
@@ -48,10 +48,9 @@ class CommandLineTest {
         String help = answer("--help");
 
         assertThat(help.lines()).allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(120));
-        assertThat(Pattern.compile("[a-z]+\\.md").matcher(help).results())
+        assertThat(Pattern.compile("docs/[a-z/]+\\.md").matcher(help).results())
                 .hasSize(2)
-                .allSatisfy(
-                        page -> assertThat(Path.of("..", "docs", page.group())).exists());
+                .allSatisfy(page -> assertThat(Path.of("..", page.group())).exists());
     }
 
     @Test

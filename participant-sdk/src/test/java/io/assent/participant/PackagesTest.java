@@ -30,9 +30,9 @@ class PackagesTest {
     /** What the manual tells users to write. */
     private static final List<Path> PAGES = List.of(
             Path.of("..", "README.md"),
-            Path.of("..", "docs", "spring.md"),
-            Path.of("..", "docs", "errors.md"),
-            Path.of("..", "docs", "databases.md"));
+            Path.of("..", "docs", "developing", "spring-boot.md"),
+            Path.of("..", "docs", "developing", "errors.md"),
+            Path.of("..", "docs", "developing", "databases.md"));
 
     /** Code in a line of text, or a line of code. */
     private static final Pattern CODE = Pattern.compile("`[^`\n]+`|(?m:^ {4}.*$)");

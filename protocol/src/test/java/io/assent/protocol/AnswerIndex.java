@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
- * A table of {@code docs/api-answers.md}, beside the tests that it names: what can be answered, and which test shows it.
+ * A table of {@code docs/reference/rest-api.md}, beside the tests that it names: what can be answered, and which test shows it.
  * Read by the modules whose answers it lists.
  */
 public final class AnswerIndex {
 
-    private static final Path FILE = Path.of("..", "docs", "api-answers.md");
+    private static final Path FILE = Path.of("..", "docs", "reference", "rest-api.md");
     private static final Pattern STATUS = Pattern.compile("^(\\d{3})");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 

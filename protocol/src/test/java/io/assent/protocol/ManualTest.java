@@ -65,7 +65,7 @@ class ManualTest {
         for (String module : MODULES) {
             classes.addAll(Sources.names(module, "src"));
         }
-        assertThat(CLASS.matcher(Sources.read(ROOT.resolve("ARCHITECTURE.md"))).results())
+        assertThat(CLASS.matcher(Sources.read(ROOT.resolve("docs/internals/architecture.md"))).results())
                 .isNotEmpty()
                 .allSatisfy(name -> assertThat(classes).contains(name.group(1)));
     }
@@ -74,7 +74,7 @@ class ManualTest {
     private static List<String> quotedLines() throws IOException {
         List<String> quotes = new ArrayList<>();
         boolean quoting = false;
-        for (String line : Files.readAllLines(ROOT.resolve("docs/runbook.md"))) {
+        for (String line : Files.readAllLines(ROOT.resolve("docs/operating/runbook.md"))) {
             quoting = line.startsWith("| the log says") || quoting && line.startsWith("|");
             if (quoting) {
                 QUOTE.matcher(line.split("\\|", -1)[1]).results().forEach(match -> quotes.add(match.group(1)));

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/rules.md} explains every rule and every section that the code cites, and nothing that it does not. */
+/** {@code docs/internals/rules.md} explains every rule and every section that the code cites, and nothing that it does not. */
 class RulesPageTest {
 
     /** The modules whose code cites rules. */
@@ -53,7 +53,7 @@ class RulesPageTest {
     }
 
     private static String page(String name) throws IOException {
-        return Files.readString(Path.of("..", "docs", name + ".md"));
+        return Files.readString(Path.of("..", "docs", "internals", name + ".md"));
     }
 
     private static Set<String> cited(Pattern pattern) throws IOException {

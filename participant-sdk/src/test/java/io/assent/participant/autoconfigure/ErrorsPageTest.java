@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/errors.md} knows every exception of the SDK and every refusal to start. */
+/** {@code docs/developing/errors.md} knows every exception of the SDK and every refusal to start. */
 class ErrorsPageTest {
 
     private static final Path SOURCES = Path.of("src/main/java/io/assent/participant");
@@ -20,7 +20,7 @@ class ErrorsPageTest {
     private static final Pattern REFUSAL = Pattern.compile("new StartupRefusedException\\(\\s*\"([^\"\\\\]+)");
 
     private static String page() throws IOException {
-        return Files.readString(Path.of("../docs/errors.md"));
+        return Files.readString(Path.of("../docs/developing/errors.md"));
     }
 
     @Test

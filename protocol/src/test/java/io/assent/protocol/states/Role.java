@@ -104,7 +104,7 @@ enum Role {
 
     Path page() {
         String name = name().toLowerCase(Locale.ROOT).replace('_', '-');
-        return Path.of("..", "docs", "states", name + ".md");
+        return Path.of("..", "docs", "internals", "states", name + ".md");
     }
 
     /** All its transitions. */

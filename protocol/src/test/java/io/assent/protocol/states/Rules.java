@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Which rules of {@code docs/rules.md} an event is about, by its words. */
+/** Which rules of {@code docs/internals/rules.md} an event is about, by its words. */
 final class Rules {
 
     private static final Map<String, List<String>> OF_COORDINATOR = new LinkedHashMap<>();

@@ -27,7 +27,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * The pages of {@code docs/states} are what the roles do, and every transition is visited by a test. What a role does is
+ * The pages of {@code docs/internals/states} are what the roles do, and every transition is visited by a test. What a role does is
  * found by trying everything that can happen to it; what tests visit, by running the tests of the roles and a fixed
  * number of seeds of the simulator, here, so that it does not matter which tests run besides.
  * {@code -Dassent.states=write} writes the pages anew.

@@ -1,5 +1,5 @@
 /**
- * The state diagrams of the roles under {@code docs/states}: what transitions exist is found by trying everything, and
+ * The state diagrams of the roles under {@code docs/internals/states}: what transitions exist is found by trying everything, and
  * that each is visited by a test is found by running the tests.
  */
 @NullMarked

@@ -32,7 +32,7 @@ final class ReleasedNames {
     /** Returns the names from the configuration page and from the servers, which must have processed transactions. */
     List<String> of(Path checkout, Server coordinator, Server bank) throws IOException {
         Collection<String> names = new TreeSet<>();
-        PROPERTY.matcher(Files.readString(checkout.resolve("docs/configuration.md")))
+        PROPERTY.matcher(Files.readString(checkout.resolve("docs/reference/configuration.md")))
                 .results()
                 .forEach(found -> names.add("setting " + found.group(1)));
         addRoutes(coordinator, names);

@@ -48,7 +48,7 @@ class HelmChartTest {
 
     @Test
     void chartPassesOnlyDocumentedProperties() throws IOException {
-        String manual = Files.readString(Path.of("..", "docs", "configuration.md"));
+        String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
 
         List<String> arguments = RenderedChart.withSet(requiredValuesWith("settings.assent\\.log\\.retention=48h"))
                 .arguments();

@@ -69,7 +69,7 @@ class MonitoringTest {
 
     @Test
     void theManualExplainsEveryAlert() throws IOException {
-        String manual = Files.readString(DOCS.resolve("running.md"));
+        String manual = Files.readString(DOCS.resolve("operating/cluster.md"));
 
         assertThat(alerts()).allSatisfy(alert -> {
             assertThat(alert.summary()).isNotBlank();
@@ -79,7 +79,7 @@ class MonitoringTest {
 
     @Test
     void everyAlertLinksToARunbookSection() throws IOException {
-        Path runbook = DOCS.resolve("runbook.md");
+        Path runbook = DOCS.resolve("operating/runbook.md");
         List<String> sections = Pattern.compile("(?m)^#+ (.*)$")
                 .matcher(Files.readString(runbook))
                 .results()
@@ -87,7 +87,7 @@ class MonitoringTest {
                         .toLowerCase(Locale.ROOT)
                         .replaceAll("[^a-z0-9 -]", "")
                         .replace(' ', '-'))
-                .map(anchor -> "docs/runbook.md#" + anchor)
+                .map(anchor -> "docs/operating/runbook.md#" + anchor)
                 .toList();
 
         assertThat(alerts()).extracting(Alert::runbook).isSubsetOf(sections);

@@ -18,7 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 class ConfigurationPageTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "configuration.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
     private static final String METADATA = "target/classes/META-INF/spring-configuration-metadata.json";
 
     private record ConfigurationProperty(String name, String type, String defaultValue, String description) {

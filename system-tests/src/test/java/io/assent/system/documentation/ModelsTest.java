@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Checks the protocol models in {@code docs/models} exhaustively with Spin. */
+/** Checks the protocol models in {@code docs/internals/models} exhaustively with Spin. */
 @SystemTest
 class ModelsTest {
 
-    private static final Path CHECK = Path.of("..", "docs", "models", "check");
+    private static final Path CHECK = Path.of("..", "docs", "internals", "models", "check");
 
     @Test
     void theRulesHoldInEveryModelAndEveryMutantBreaksThem() {
