@@ -21,7 +21,7 @@ public final class BoundedBody implements BodySubscriber<byte[]> {
     /** Signals that a response exceeded the size limit. */
     public static final class TooLongException extends IOException {
         TooLongException(long limit) {
-            super("The answer has more than " + limit + " bytes");
+            super("The response exceeds " + limit + " bytes");
         }
     }
 

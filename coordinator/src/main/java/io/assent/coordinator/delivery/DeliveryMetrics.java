@@ -34,7 +34,7 @@ final class DeliveryMetrics {
     /** Registers the gauge for the number of messages queued in all lanes. */
     void showQueue(Supplier<Number> waiting) {
         Gauge.builder(QUEUE, waiting)
-                .description("Messages that wait for their endpoint")
+                .description("Messages queued for delivery to participants")
                 .register(registry);
     }
 
@@ -57,7 +57,7 @@ final class DeliveryMetrics {
                 .computeIfAbsent(
                         result,
                         key -> Timer.builder(REQUESTS)
-                                .description("Requests to participants and how they ended")
+                                .description("Requests to participants, by participant and result")
                                 .tag("participant", name)
                                 .tag("result", key.name().toLowerCase(Locale.ROOT))
                                 .register(registry));

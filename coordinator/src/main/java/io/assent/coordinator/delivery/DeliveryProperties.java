@@ -13,29 +13,34 @@ import org.springframework.util.unit.DataSize;
 import org.springframework.validation.annotation.Validated;
 
 /**
- * How messages are brought to participants. The defaults suit a cluster in one network.
+ * Configuration properties for delivering messages to participants. The defaults suit a cluster in one network.
  *
- * @param lanes How many endpoints can have messages waiting at once; for more, transactions wait for a free lane.
- * @param laneCapacity How many messages may wait for one endpoint.
- * @param laneIdle After how long without a message the memory of an endpoint is given back.
- * @param requestsPerEndpoint How many requests may be under way to one endpoint at once.
- * @param batchMessages How many messages one request may carry.
- * @param batchSize How large one request may be.
- * @param answerSize How large a participant's answer may be.
- * @param connectTimeout How long a connection may take to be made.
- * @param requestTimeout How long a request may take, from the first byte sent to the last byte of the answer.
- * @param resendDelay After how long a message that was delivered and not answered is sent again; doubles each time.
- * @param resendMaxDelay The longest such delay.
- * @param retryDelay After how long an endpoint is tried again when a request to it failed; doubles each time.
- * @param retryMaxDelay The longest such delay.
- * @param prepareRetryMaxDelay The longest such delay while a PREPARE waits, whose transaction has a deadline.
- * @param fallbackAfter After how many connections that could not be made, one after the other, messages of the second
- *     phase go to the participant's fallback endpoint.
- * @param abortLifetime For how long an ABORT is tried; after it, the participant finds out by itself.
- * @param horizonInterval How often an endpoint is told what it may forget, while there are messages for it.
- * @param sslBundle SSL bundle (spring.ssl.bundle.*) whose trust store, and key where there is one, are used towards
- *     https endpoints. Default: the certificate authorities that the JDK trusts.
- * @param threads How many threads work on requests and answers; 0 means one for each processor.
+ * @param lanes Maximum number of endpoint queues (lanes). When all are in use, messages for other endpoints wait until
+ *     one becomes free.
+ * @param laneCapacity Maximum number of messages queued for one endpoint.
+ * @param laneIdle Idle time after which an endpoint's queue is released.
+ * @param requestsPerEndpoint Maximum number of concurrent requests to one endpoint.
+ * @param batchMessages Maximum number of messages in one request.
+ * @param batchSize Maximum size of one request.
+ * @param answerSize Maximum size of a participant's response.
+ * @param connectTimeout Timeout for establishing a connection.
+ * @param requestTimeout Timeout for a whole request, including reading the response body.
+ * @param resendDelay Initial delay before resending a message that was delivered but received no reply. Doubles with
+ *     each attempt.
+ * @param resendMaxDelay Maximum delay before resending a message that received no reply.
+ * @param retryDelay Initial delay before retrying an endpoint after a failed request. Doubles with each failure.
+ * @param retryMaxDelay Maximum delay before retrying an endpoint.
+ * @param prepareRetryMaxDelay Maximum delay before retrying an endpoint while a PREPARE is queued for it, because that
+ *     transaction has a deadline.
+ * @param fallbackAfter Number of consecutive connection failures after which second-phase messages are sent to the
+ *     participant's fallback endpoint.
+ * @param abortLifetime How long an ABORT message is retried. After that, the participant discovers the outcome by
+ *     itself.
+ * @param horizonInterval Interval at which requests to an endpoint include the retention horizons, which let the
+ *     participant delete old records.
+ * @param sslBundle Name of the SSL bundle (spring.ssl.bundle) whose trust store and optional key are used for HTTPS
+ *     endpoints. Defaults to the certificate authorities that the JDK trusts.
+ * @param threads Number of threads that process requests and responses. Set to 0 for one per processor.
  */
 @Validated
 @ConfigurationProperties("assent.delivery")
@@ -83,7 +88,7 @@ public record DeliveryProperties(
         @Nullable String sslBundle,
         @DefaultValue("0") @Min(0) @Max(1024) int threads) {
 
-    /** The protocol's limits: participants refuse more. */
+    /** Limits of the participant protocol. Participants reject anything above them. */
     private static final int MAX_REQUESTS = 4;
 
     private static final int MAX_MESSAGES = 256;

@@ -220,7 +220,7 @@ final class Lane {
                 .thenAccept(answer -> arrived(exchange, answer))
                 .whenComplete((nothing, error) -> {
                     if (error != null) {
-                        log.error("An answer could not be worked on: endpoint={}", exchange.route.url(), error);
+                        log.error("Failed to process a response: endpoint={}", exchange.route.url(), error);
                     }
                 });
     }
@@ -230,12 +230,12 @@ final class Lane {
             List<String> horizons = exchange.withHorizons ? context.horizons().current() : List.of();
             return context.client().send(exchange.route.url(), exchange.messages(), horizons, now());
         } catch (RejectedExecutionException e) {
-            return CompletableFuture.completedFuture(
-                    DeliveryResult.failed(DeliveryResult.Result.LOST, "was not called: this coordinator is stopping"));
-        } catch (RuntimeException e) {
-            log.error("A request could not be made: endpoint={}", exchange.route.url(), e);
             return CompletableFuture.completedFuture(DeliveryResult.failed(
-                    DeliveryResult.Result.LOST, "was not called; the log of this coordinator tells why"));
+                    DeliveryResult.Result.LOST, "was not called because this coordinator is shutting down"));
+        } catch (RuntimeException e) {
+            log.error("Failed to send a request: endpoint={}", exchange.route.url(), e);
+            return CompletableFuture.completedFuture(DeliveryResult.failed(
+                    DeliveryResult.Result.LOST, "was not called; see this coordinator's log for the cause"));
         }
     }
 
@@ -271,7 +271,7 @@ final class Lane {
         try {
             news.run();
         } catch (RuntimeException e) {
-            log.error("A listener of the delivery failed", e);
+            log.error("A delivery listener failed", e);
         }
     }
 
@@ -302,12 +302,13 @@ final class Lane {
 
     private static String unanswered(@Nullable Reply reply) {
         return reply == null
-                ? "answered 200 without a reply to this message"
-                : "answered 200 with a reply that is no answer to this message";
+                ? "returned HTTP 200 without a reply to this message"
+                : "returned HTTP 200 with a reply of the wrong type for this message";
     }
 
     private static String told(Route route, String error, int tries) {
-        return "Its endpoint " + route.url() + " " + error + (tries == 1 ? " (1 try)." : " (" + tries + " tries).");
+        return "Its endpoint " + route.url() + " " + error
+                + (tries == 1 ? " (1 attempt)." : " (" + tries + " attempts).");
     }
 
     /** Returns why the endpoint is currently failing or slow, or {@code null} if it is healthy. */
@@ -321,7 +322,7 @@ final class Lane {
                 .filter(waited -> waited >= SLOW_MILLIS)
                 .max(Long::compare)
                 .map(waited ->
-                        "Its endpoint " + endpoint + " has not answered a request for " + waited / 1000.0 + " s.")
+                        "Its endpoint " + endpoint + " has not responded to a request for " + waited / 1000.0 + " s.")
                 .orElse(null);
     }
 

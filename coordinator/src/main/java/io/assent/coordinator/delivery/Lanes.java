@@ -160,8 +160,8 @@ public final class Lanes implements Delivery, AutoCloseable {
     }
 
     private String withoutLane(String endpoint) {
-        return "Its endpoint " + endpoint + " waits for one of the " + capacity
-                + " lanes (assent.delivery.lanes), which others have.";
+        return "Its endpoint " + endpoint + " is waiting for a delivery queue because all " + capacity
+                + " are in use (assent.delivery.lanes).";
     }
 
     @Override

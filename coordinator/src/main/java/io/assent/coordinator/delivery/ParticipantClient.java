@@ -111,7 +111,7 @@ final class ParticipantClient implements AutoCloseable {
             request = request(endpoint, messages, codec.encode(messages, horizons, now));
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(
-                    DeliveryResult.failed(Result.FORBIDDEN, "is not a URL that can be called"));
+                    DeliveryResult.failed(Result.FORBIDDEN, "is not a valid HTTP URL"));
         }
         HttpClient http = "https".equalsIgnoreCase(request.uri().getScheme()) ? secure : plain;
         CompletableFuture<HttpResponse<byte[]>> exchange = http.sendAsync(
@@ -146,10 +146,12 @@ final class ParticipantClient implements AutoCloseable {
         return switch (status) {
             case 200 -> decode(response.body());
             case 401, 403 -> rejected(status, credentialsAdvice(response.request()));
-            case 404 -> rejected(status, ": no participant listens at this path");
-            case 413 -> DeliveryResult.failed(Result.TOO_LARGE, "answered 413: even one message is too large for it");
-            case 503 -> DeliveryResult.failed(Result.BUSY, "answered 503: it cannot work on messages now");
-            default -> rejected(status, status / 100 == 3 ? ": redirects are not followed" : ", which is not 200");
+            case 404 -> rejected(status, ": no participant is listening at this path");
+            case 413 ->
+                DeliveryResult.failed(Result.TOO_LARGE, "returned HTTP 413: even a single message is too large");
+            case 503 ->
+                DeliveryResult.failed(Result.BUSY, "returned HTTP 503: it is temporarily unable to process messages");
+            default -> rejected(status, status / 100 == 3 ? ": redirects are not followed" : " instead of 200");
         };
     }
 
@@ -161,7 +163,7 @@ final class ParticipantClient implements AutoCloseable {
     }
 
     private static DeliveryResult rejected(int status, String why) {
-        return DeliveryResult.failed(Result.REJECTED, "answered " + status + why);
+        return DeliveryResult.failed(Result.REJECTED, "returned HTTP " + status + why);
     }
 
     private DeliveryResult decode(byte[] body) {
@@ -169,7 +171,7 @@ final class ParticipantClient implements AutoCloseable {
             return DeliveryResult.of(codec.decode(body));
         } catch (JacksonException e) {
             return DeliveryResult.failed(
-                    Result.MALFORMED, "answered 200 with something else than {\"replies\":[...]} in JSON");
+                    Result.MALFORMED, "returned HTTP 200 with a body that is not JSON of the form {\"replies\":[...]}");
         }
     }
 
@@ -181,21 +183,24 @@ final class ParticipantClient implements AutoCloseable {
         return switch (cause) {
             case HttpConnectTimeoutException e ->
                 DeliveryResult.failed(
-                        Result.REFUSED, "made no connection within " + seconds(settings.connectTimeout()));
+                        Result.REFUSED, "did not accept a connection within " + seconds(settings.connectTimeout()));
             case ConnectException e -> DeliveryResult.failed(Result.REFUSED, refused(e));
             case CancellationException e ->
                 DeliveryResult.failed(
-                        Result.TIMEOUT, "gave no whole answer within " + seconds(settings.requestTimeout()));
+                        Result.TIMEOUT,
+                        "did not send a complete response within " + seconds(settings.requestTimeout()));
             case BoundedBody.TooLongException e ->
-                DeliveryResult.failed(Result.MALFORMED, "gave an answer that is too long" + detail(e));
+                DeliveryResult.failed(Result.MALFORMED, "sent a response that is too large" + detail(e));
             case SSLException e ->
                 DeliveryResult.failed(
                         Result.LOST,
-                        "made no TLS connection" + detail(e) + "; assent.delivery.ssl-bundle says whom to trust");
-            case IOException e -> DeliveryResult.failed(Result.LOST, "broke the connection" + detail(e));
+                        "failed to establish a TLS connection" + detail(e)
+                                + "; check the trusted certificates in assent.delivery.ssl-bundle");
+            case IOException e -> DeliveryResult.failed(Result.LOST, "closed the connection unexpectedly" + detail(e));
             default -> {
-                log.error("A request to a participant failed in an unknown way", cause);
-                yield DeliveryResult.failed(Result.LOST, "was not reached; the log of this coordinator tells why");
+                log.error("A request to a participant failed unexpectedly", cause);
+                yield DeliveryResult.failed(
+                        Result.LOST, "could not be reached; see this coordinator's log for the cause");
             }
         };
     }
@@ -203,7 +208,7 @@ final class ParticipantClient implements AutoCloseable {
     private static String refused(ConnectException error) {
         return switch (error.getCause()) {
             case UnresolvedAddressException e -> "has an unknown host name";
-            case NoRouteToHostException e -> "has an address to which there is no route";
+            case NoRouteToHostException e -> "is unreachable: no route to host";
             case null, default -> "refused the connection";
         };
     }

@@ -156,7 +156,7 @@ final class Route {
 
     private void succeeded(boolean withHorizons, long now) {
         if (failures >= NOTICED) {
-            log.info("Endpoint answers again: endpoint={} failures={}", url, failures);
+            log.info("Endpoint has recovered: endpoint={} failures={}", url, failures);
         }
         failures = 0;
         error = "";
@@ -189,7 +189,10 @@ final class Route {
         failedAt = now;
         retryAt = now + delay();
         if (failures == NOTICED) {
-            log.warn("Endpoint cannot be reached and is tried again: endpoint={} error={}", url, answer.error());
+            log.warn(
+                    "Delivery to an endpoint is failing and will be retried: endpoint={} error={}",
+                    url,
+                    answer.error());
         }
     }
 

@@ -37,7 +37,7 @@ final class BatchReader {
         BatchReader reader = new BatchReader(batch);
         int version = reader.bytes.get();
         if (version != BatchWriter.VERSION) {
-            throw new IllegalArgumentException("The history has a batch of version " + version);
+            throw new IllegalArgumentException("Unsupported history batch version " + version);
         }
         reader.words.addAll(reader.list(reader::text));
         return reader.list(reader::finished);
@@ -125,7 +125,7 @@ final class BatchReader {
     }
 
     private String given() {
-        return Objects.requireNonNull(word(), "A text is missing");
+        return Objects.requireNonNull(word(), "A required string is missing");
     }
 
     private @Nullable String word() {

@@ -107,9 +107,7 @@ final class EventsController {
     private static void refuseWhatIsNot(TransactionId id, List<Share> shares) {
         if (shares.stream().anyMatch(share -> share.status() == Status.EXPIRED)) {
             String detail =
-                    "The transaction is older than what this cluster remembers, or was begun before the cluster's data"
-                            + " was restored; what happened to it is not known here. Ask an operator, and never presume"
-                            + " an outcome.";
+                    "The transaction is older than the retention period, or began before the cluster was restored from a backup, so its events are unknown. Do not assume an outcome; contact an operator.";
             throw new RefusedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }

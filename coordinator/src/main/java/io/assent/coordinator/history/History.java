@@ -74,7 +74,7 @@ public final class History implements Archive, DisposableBean {
 
     private static Counter counter(MeterRegistry meters, String outcome) {
         return Counter.builder("assent.history.dropped")
-                .description("Finished transactions that the history could not keep")
+                .description("Finished transactions that could not be written to the history")
                 .tag("outcome", outcome)
                 .register(meters);
     }
@@ -140,7 +140,7 @@ public final class History implements Archive, DisposableBean {
             return true;
         } catch (RuntimeException e) {
             if (!failing) {
-                LOG.warn("The history of finished transactions cannot be written. Transactions go on as before.", e);
+                LOG.warn("Failed to write the transaction history. Transaction processing is not affected.", e);
             }
             failing = true;
             store.close();
@@ -202,7 +202,7 @@ public final class History implements Archive, DisposableBean {
         try {
             return reading.get();
         } catch (RuntimeException e) {
-            LOG.debug("The history cannot be read", e);
+            LOG.debug("Failed to read the transaction history", e);
             return otherwise;
         }
     }

@@ -6,15 +6,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * What a node keeps of the transactions that ended while it led them.
+ * Configuration properties for the history, in which a node stores the transactions that finished under its leadership.
  *
- * @param record Which finished transactions are kept on disk: ALL, NOTABLE (aborted, but not by the initiator; slow; taken
- *     over; ended by a participant alone) or NONE.
- * @param retention How long finished transactions are kept on disk; 1m to 3650d.
- * @param maxSize How large all finished transactions on disk may be together; beyond it the oldest are deleted. At least
- *     1MB. The file may be larger by a third.
- * @param minFree How much space must be left on the volume of assent.node.data-dir for finished transactions to be kept.
- *     To be above assent.raft.space.low, because the log needs the same volume.
+ * @param record Finished transactions to store: ALL, NOTABLE or NONE. A transaction is notable if it was aborted other
+ *     than by its initiator, was slow, was adopted by a new leader, or had a heuristic outcome.
+ * @param retention How long finished transactions are stored. Must be between 1m and 3650d.
+ * @param maxSize Maximum total size of the stored transactions, beyond which the oldest are deleted. Must be at least
+ *     1MB. The file can be about a third larger.
+ * @param minFree Free space on the volume of assent.node.data-dir below which finished transactions are not stored. Set
+ *     it above assent.raft.space.low, because the log uses the same volume.
  */
 @ConfigurationProperties("assent.history")
 record HistoryProperties(
@@ -32,7 +32,7 @@ record HistoryProperties(
 
     HistoryProperties {
         if (retention.toMinutes() < 1 || retention.toDays() > 3_650) {
-            throw new IllegalArgumentException("assent.history.retention must be 1m to 3650d.");
+            throw new IllegalArgumentException("assent.history.retention must be between 1m and 3650d.");
         }
         if (maxSize.toMegabytes() < 1) {
             throw new IllegalArgumentException("assent.history.max-size must be at least 1MB.");

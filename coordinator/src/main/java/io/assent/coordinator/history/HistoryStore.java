@@ -154,8 +154,7 @@ final class HistoryStore implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         LOG.warn(
-                "The history of finished transactions cannot be read and begins anew; transactions are not touched."
-                        + " The old file is {}: {}",
+                "The transaction history is unreadable and will be recreated. Transaction processing is not affected. The old file was moved to {}: {}",
                 aside,
                 why.getMostSpecificCause().getMessage());
     }
@@ -190,11 +189,11 @@ final class HistoryStore implements AutoCloseable {
 
     private void requireSpace() {
         try {
-            Path directory = Objects.requireNonNull(file.getParent(), "It is in the data directory");
+            Path directory = Objects.requireNonNull(file.getParent(), "The history file has no parent directory");
             long free = Files.getFileStore(directory).getUsableSpace();
             if (free < minFree) {
                 throw new IllegalStateException("The volume of " + directory + " has " + free
-                        + " bytes left, and assent.history.min-free is " + minFree);
+                        + " bytes free, but assent.history.min-free is " + minFree);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -268,7 +267,7 @@ final class HistoryStore implements AutoCloseable {
                     try {
                         read.addAll(BatchReader.read(content));
                     } catch (RuntimeException e) {
-                        LOG.debug("A batch of the history cannot be read: number={}", number, e);
+                        LOG.debug("Failed to read a history batch: number={}", number, e);
                     }
                 });
         return read;

@@ -73,7 +73,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
      */
     public void start(BiConsumer<String, Throwable> onFailure) {
         thread.setUncaughtExceptionHandler(
-                (dead, failure) -> onFailure.accept("The loop of group " + number + " failed.", failure));
+                (dead, failure) -> onFailure.accept("The event loop of group " + number + " failed.", failure));
         log.listen(this);
         thread.start();
     }
@@ -136,12 +136,12 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
                     lastTerm = gained.term();
                     retire();
                     leader = new Leader(gained.term(), context);
-                    LOG.info("group={} leads since term={}", number, gained.term());
+                    LOG.info("Became leader: group={} term={}", number, gained.term());
                 }
             }
             case Notification.Lost lost -> {
                 if (leader != null) {
-                    LOG.info("group={} does not lead any more, term={} was the last", number, lastTerm);
+                    LOG.info("Lost leadership: group={} term={}", number, lastTerm);
                 }
                 retire();
             }

@@ -256,7 +256,7 @@ final class Leader {
                 || message instanceof Message.Commit;
         if (alarming && table.contains(message.transaction()) && entry.warn(message.branch(), Transaction.FORGOTTEN)) {
             LOG.error(
-                    "a participant has forgotten what is not finished: transaction={} branch={} phase={}",
+                    "A participant has forgotten an unfinished transaction: transaction={} branch={} phase={}",
                     message.transaction(),
                     message.branch(),
                     entry.role().phase());

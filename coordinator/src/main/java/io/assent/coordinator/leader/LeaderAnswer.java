@@ -58,7 +58,8 @@ public sealed interface LeaderAnswer {
             Thread.currentThread().interrupt();
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("The runtime broke its promise never to fail an answer", e.getCause());
+            throw new IllegalStateException(
+                    "The leader's response unexpectedly completed with an exception", e.getCause());
         }
     }
 }

@@ -8,17 +8,20 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * What the log is told of transactions, and how much a leader holds.
+ * Configuration properties for logging transactions, retaining outcomes and limiting a leader's load.
  *
- * @param intent From when on the log knows a transaction: off, prepare or begin. Without effect on PAXOS_COMMIT.
- * @param retention How long outcomes are kept after a transaction's birth; 1s to 365d.
- * @param heartbeat How often a leader with followers writes an empty entry when it has nothing else to write, so that
- *     their bounded reads stay fresh; 0 for never.
- * @param openTransactions How many transactions of a group may be open before begin is refused.
- * @param pendingRecords How many records of a group may wait for the log before begin and enlist are refused.
- * @param requests How many requests of a group may wait for its loop.
- * @param recentAborted Of how many aborted transactions of a group reason and branches are kept in memory.
- * @param recentCommitted Of how many committed transactions of a group the details are kept in memory.
+ * @param intent Point at which a transaction is first written to the log: off, prepare or begin. Has no effect on
+ *     PAXOS_COMMIT.
+ * @param retention How long an outcome is retained, measured from the beginning of the transaction. Must be between 1s
+ *     and 365d.
+ * @param heartbeat Interval at which an idle leader appends an empty entry, which keeps bounded reads on its followers
+ *     fresh. Set to 0 to disable.
+ * @param openTransactions Maximum number of open transactions per group. Further begin requests are rejected.
+ * @param pendingRecords Maximum number of records per group that are waiting to be appended. At this limit, begin and
+ *     enlist requests are rejected.
+ * @param requests Capacity of each group's request queue.
+ * @param recentAborted Number of aborted transactions per group whose reason and branches are kept in memory.
+ * @param recentCommitted Number of committed transactions per group whose details are kept in memory.
  */
 @ConfigurationProperties("assent.log")
 public record RuntimeProperties(
@@ -34,8 +37,10 @@ public record RuntimeProperties(
     private static final int COMMIT_REQUESTS = 2_048;
 
     public RuntimeProperties {
-        isTrue(retention.toSeconds() >= 1 && retention.toDays() <= 365, "assent.log.retention must be 1s to 365d");
-        isTrue(heartbeat.isZero() || heartbeat.toMillis() >= 50, "assent.log.heartbeat must be 0, or at least 50ms");
+        isTrue(
+                retention.toSeconds() >= 1 && retention.toDays() <= 365,
+                "assent.log.retention must be between 1s and 365d");
+        isTrue(heartbeat.isZero() || heartbeat.toMillis() >= 50, "assent.log.heartbeat must be 0 or at least 50ms");
         isTrue(
                 openTransactions >= 1 && pendingRecords >= 1 && requests >= 1,
                 "assent.log.open-transactions, pending-records and requests must be at least 1");
@@ -44,7 +49,7 @@ public record RuntimeProperties(
                 "assent.log.recent-aborted and recent-committed must not be negative");
     }
 
-    /** The bounds of each group. */
+    /** Returns the limits that apply to each group. */
     public RuntimeLimits limits() {
         return new RuntimeLimits(
                 openTransactions, pendingRecords, requests, COMMIT_REQUESTS, recentAborted, recentCommitted, retention);

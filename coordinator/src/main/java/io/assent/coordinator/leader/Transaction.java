@@ -38,7 +38,7 @@ public record Transaction(
         long decidedAt,
         long completedAt) {
 
-    static final String FORGOTTEN = "It answered EXPIRED: it has forgotten a transaction that is not finished.";
+    static final String FORGOTTEN = "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
 
     /** The state of a transaction. The constant names are part of the API. */
     public enum State {

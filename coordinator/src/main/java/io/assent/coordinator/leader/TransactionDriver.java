@@ -130,7 +130,7 @@ final class TransactionDriver {
         context.settings().observer().adopted(entry.show());
         MDC.put("transaction", id.toString());
         LOG.info(
-                "took over transaction={} group={} birthTerm={} term={} phase={}",
+                "Adopted transaction={} group={} birthTerm={} term={} phase={}",
                 id,
                 context.group(),
                 id.birthTerm(),

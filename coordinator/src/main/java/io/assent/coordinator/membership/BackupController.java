@@ -87,7 +87,7 @@ final class BackupController {
                 .map(node -> String.valueOf(node.url()))
                 .toList();
         return RefusedRequestException.ofField(
-                "group", "has no replica on this node, and has to be asked for at one of " + holders);
+                "group", "has no replica on this node; send the request to one of " + holders);
     }
 
     private static ResponseEntity<?> upTo(long index) {
@@ -121,13 +121,13 @@ final class BackupController {
         if (!wait.holds(() -> log.appliedIndex() >= index)) {
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
-                    "This node has applied index " + log.appliedIndex() + " and the leader " + index
-                            + ". Repeat the request after Retry-After, or at another node.");
+                    "This node has applied index " + log.appliedIndex() + ", but the leader is at index " + index
+                            + ". Retry after the Retry-After delay, or send the request to another node.");
         }
         try {
             Backups.Backup backup = backups.take(group, index);
             AUDIT.info(
-                    "An operator backs a group up: group={} index={} bytes={} caller=\"{}\"",
+                    "An operator backs up a group: group={} index={} bytes={} caller=\"{}\"",
                     group,
                     index,
                     backup.length(),
@@ -138,11 +138,10 @@ final class BackupController {
                     .header(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=\"group-" + group + ".backup\"")
                     .body(new InputStreamResource(backup.content()));
         } catch (IOException e) {
-            LOG.error("group={} could not be backed up", group, e);
+            LOG.error("Failed to create a backup: group={}", group, e);
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
-                    "This node could not write the snapshot; its log says why. Make room on its disk, or repeat the"
-                            + " request at another node.");
+                    "This node failed to write the snapshot; see its log for the cause. Free space on its disk, or send the request to another node.");
         }
     }
 }

@@ -44,12 +44,10 @@ public final class Joining {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     private static final String WAIT_AND_START =
-            "Look at GET /v1/cluster of another node: the group needs a leader there,"
-                    + " and so a majority of its replicas without this one. Then start this node again; it goes on where it was.";
+            "Check GET /v1/cluster on another node. The group needs a leader, which requires a majority of its replicas without this one. Then restart this node to resume joining.";
 
     private static final String JOIN =
-            "If a volume is not mounted, mount it. If the data are lost, start this node with"
-                    + " assent.cluster.join, the URL of another node: it comes back as a new replica.";
+            "If a volume is not mounted, mount it. If the data is lost, set assent.cluster.join to the URL of another node and restart this node. It then joins as a new replica.";
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -78,8 +76,8 @@ public final class Joining {
             if (asked.stream()
                     .anyMatch(told -> told.join().getOrDefault(group, List.of()).contains(log.replica()))) {
                 throw new StartupRefusedException(
-                        "The other nodes know that replica " + log.replica() + " has had data of group " + group
-                                + ", and there are none here.",
+                        "The other nodes report that replica " + log.replica() + " previously had data of group "
+                                + group + ", but this node has none.",
                         JOIN);
             }
         }
@@ -97,9 +95,9 @@ public final class Joining {
         asked.forEach((url, answer) -> {
             if (!answer.join().isEmpty()) {
                 throw new StartupRefusedException(
-                        "The groups are to be restored from a backup, and another node runs: " + url + ".",
-                        "If it has its data, let this node join it: assent.cluster.join=" + url + ", without"
-                                + " assent.cluster.restore. Otherwise stop all others, and restore on one node only.");
+                        "Cannot restore the groups from a backup while another node is running: " + url + ".",
+                        "If that node still has its data, remove assent.cluster.restore and set assent.cluster.join="
+                                + url + " to join it. Otherwise stop all other nodes and restore on one node only.");
             }
         });
     }
@@ -110,7 +108,8 @@ public final class Joining {
      * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void leave() {
-        LOG.info("this node has no data and joins its groups as a new replica; what it was there leaves them first");
+        LOG.info(
+                "This node has no data and is joining its groups as a new replica. Removing its previous replica first");
         logs.hosted().forEach(log -> settle(log, null));
     }
 
@@ -132,11 +131,14 @@ public final class Joining {
                 .build());
         try {
             MembersForm settled = attempts.execute(request::send);
-            LOG.info("group={} has the replicas {}", request.group, settled == null ? List.of() : settled.members());
+            LOG.info(
+                    "Membership confirmed: group={} replicas={}",
+                    request.group,
+                    settled == null ? List.of() : settled.members());
         } catch (RetryException e) {
             throw new StartupRefusedException(
-                    "This node could not " + (replica == null ? "leave" : "come into") + " group " + request.group
-                            + ": " + request.obstacle + ".",
+                    "This node could not " + (replica == null ? "remove its previous replica from" : "join") + " group "
+                            + request.group + ": " + request.obstacle + ".",
                     WAIT_AND_START,
                     e);
         }
@@ -147,7 +149,7 @@ public final class Joining {
         private final int group;
         private final byte[] question;
         private Iterator<String> urls = List.<String>of().iterator();
-        private String obstacle = "it was not asked";
+        private String obstacle = "no request has been sent";
 
         MembersRequest(int group, @Nullable String replica) {
             this.group = group;
@@ -168,7 +170,7 @@ public final class Joining {
                 }
                 hinder(answer.obstacle());
             } catch (CompletionException e) {
-                hinder(url + " gave no answer: "
+                hinder(url + " did not respond successfully: "
                         + Optional.ofNullable(e.getCause()).orElse(e));
             }
             throw new IOException(obstacle);
@@ -177,7 +179,7 @@ public final class Joining {
         private void hinder(String present) {
             if (!present.equals(obstacle)) {
                 obstacle = present;
-                LOG.info("group={} waits: {}", group, obstacle);
+                LOG.info("Waiting for a membership change: group={} reason={}", group, obstacle);
             }
         }
     }

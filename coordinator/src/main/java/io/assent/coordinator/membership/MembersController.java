@@ -79,7 +79,7 @@ final class MembersController {
         String caller = Caller.of(request).description();
         return atLeader(group, body == null ? null : body.node(), request, (log, node) -> {
             int number = log.state().group();
-            AUDIT.info("An operator hands a group over: group={} node={} caller=\"{}\"", number, node, caller);
+            AUDIT.info("An operator transfers leadership: group={} node={} caller=\"{}\"", number, node, caller);
             log.handOver(replica -> log.status().replicas().stream()
                     .anyMatch(known -> known.node().equals(node) && replica.equals(known.id())));
             return ResponseEntity.accepted().build();
@@ -95,7 +95,7 @@ final class MembersController {
         ClusterLayout.Group placed = layout.namedGroup(group);
         if (node == null
                 || placed.replicas().stream().noneMatch(holder -> holder.id().equals(node))) {
-            throw RefusedRequestException.ofField("node", "must be a node that holds a replica of the group");
+            throw RefusedRequestException.ofField("node", "must be a node that hosts the group");
         }
         LeaderRouting.Here here = led -> logs.of(placed.id()).map(log -> change.apply(log, node));
         return routing.atLeader(placed.id(), IncomingRequest.of(request), Duration.ZERO, here);

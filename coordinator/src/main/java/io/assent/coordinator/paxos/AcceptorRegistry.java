@@ -170,9 +170,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                     AcceptorId id = known.getOrDefault(entry.id().replica(), entry.id());
                     if (!id.equals(entry.id())) {
                         LOG.error(
-                                "the replica {} has another acceptor storage than the group knows: {} instead of {};"
-                                        + " it does not count. Stop it, empty its data directory, and have it join as a new"
-                                        + " replica (assent.cluster.join)",
+                                "Replica {} has different acceptor storage ({}) than the group has recorded ({}) and does not count towards a majority. Stop the node, empty its data directory, and start it with assent.cluster.join to add it as a new replica",
                                 id.replica(),
                                 entry.id(),
                                 id);
@@ -208,7 +206,10 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         } else if (!isOfAll(list)) {
             // A term's acceptors are fixed (Q2). With one of them permanently lost, another failure could block it.
             discover(found -> found.filter(present -> !present.equals(list)).ifPresent(present -> {
-                LOG.info("hands over, so that another term has the acceptors {} instead of {}", present, list);
+                LOG.info(
+                        "Transferring leadership so that the next term uses the acceptors {} instead of {}",
+                        present,
+                        list);
                 leader.log().handOver(any -> true);
             }));
         }
@@ -225,7 +226,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         if (list != null) {
             Set<String> listed = replicasOf(list);
             LOG.info(
-                    "hands over to one of {}, if one answers: only they have ballots among the acceptors {}",
+                    "Transferring leadership to one of {} if reachable, because only they can run ballots among the acceptors {}",
                     listed,
                     list);
             leader.log().handOver(listed::contains);

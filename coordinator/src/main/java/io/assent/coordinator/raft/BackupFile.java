@@ -67,22 +67,22 @@ record BackupFile(GroupState state, TermIndex at) {
         try (InputStream bytes = new BufferedInputStream(Files.newInputStream(file))) {
             DataInputStream head = new DataInputStream(bytes);
             if (!Arrays.equals(head.readNBytes(MAGIC.length), MAGIC)) {
-                throw new IOException("it is no backup");
+                throw new IOException("it is not an Assent backup");
             }
             int format = head.read();
             if (format != FORMAT) {
-                throw new IOException("it has format " + format + ", and this version reads " + FORMAT);
+                throw new IOException("it has format " + format + ", but this version supports only format " + FORMAT);
             }
             TermIndex at = TermIndex.valueOf(head.readLong(), head.readLong());
             byte[] expected = head.readNBytes(SUM_BYTES);
             MessageDigest digest = MD5FileUtil.newMD5();
             GroupState state = GroupStateCodec.read(new DataInputStream(new DigestInputStream(bytes, digest)));
             if (bytes.transferTo(OutputStream.nullOutputStream()) != 0 || !Arrays.equals(digest.digest(), expected)) {
-                throw new IOException("it does not match its sum");
+                throw new IOException("its checksum does not match");
             }
             return new BackupFile(state, at);
         } catch (RuntimeException e) {
-            throw new IOException("its content cannot be understood", e);
+            throw new IOException("its content cannot be parsed", e);
         }
     }
 }

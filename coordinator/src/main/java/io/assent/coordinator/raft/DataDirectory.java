@@ -121,9 +121,9 @@ final class DataDirectory implements AutoCloseable {
         for (int group : present) {
             if (!hosted.contains(group)) {
                 throw new StartupRefusedException(
-                        "The data directory " + root + " holds group " + group
-                                + ", which the configuration does not place on node " + topology.self() + ".",
-                        "Start it with the nodes, groups and replicas with which it was created.");
+                        "The data directory " + root + " contains group " + group
+                                + ", which the configuration does not assign to node " + topology.self() + ".",
+                        "Start the node with the original values of assent.cluster.nodes, groups and replicas.");
             }
         }
         for (Topology.Group group : topology.hosted().toList()) {
@@ -138,8 +138,8 @@ final class DataDirectory implements AutoCloseable {
         String node = content.node();
         if (!node.equals(topology.self())) {
             throw new StartupRefusedException(
-                    "The data in " + root + " belong to node \"" + node + "\" (says " + marker
-                            + "), and this node is \"" + topology.self() + "\".",
+                    "The data in " + root + " belongs to node \"" + node + "\" (according to " + marker
+                            + "), but this node is \"" + topology.self() + "\".",
                     "Set assent.node.id to \"" + node + "\", or assent.node.data-dir to this node's own directory.");
         }
         if (own.enters() || own.restores()) {
@@ -149,15 +149,15 @@ final class DataDirectory implements AutoCloseable {
         if (!present.containsAll(marked)) {
             marked.removeAll(present);
             throw new StartupRefusedException(
-                    "Node " + node + " has had data of group " + marked + " (says " + marker
-                            + "), and they are gone from " + groups() + ".",
-                    "If a volume is not mounted, mount it. If the data are lost: " + StartupRefusedException.JOIN_ANEW);
+                    "Node " + node + " previously had data of groups " + marked + " (according to " + marker
+                            + "), but the data is missing from " + groups() + ".",
+                    "If a volume is not mounted, mount it. If the data is lost: " + StartupRefusedException.JOIN_ANEW);
         }
         if (!marked.equals(hosted)) {
             throw new StartupRefusedException(
-                    "Node " + node + " was created with groups " + marked + ", and the configuration gives it " + hosted
-                            + ".",
-                    "Start it with the nodes, groups and replicas with which it was created.");
+                    "Node " + node + " was created with groups " + marked + ", but the configuration assigns it groups "
+                            + hosted + ".",
+                    "Start the node with the original values of assent.cluster.nodes, groups and replicas.");
         }
     }
 
@@ -170,8 +170,8 @@ final class DataDirectory implements AutoCloseable {
         }
         if (vote.getProperty("term") == null || vote.getProperty("votedFor") == null) {
             throw new StartupRefusedException(
-                    "The vote of group " + group.number() + " is lost: " + file
-                            + " is damaged, as happens when the disk is full.",
+                    "The Raft vote of group " + group.number() + " is lost because " + file
+                            + " is damaged. A full disk can cause this.",
                     StartupRefusedException.JOIN_ANEW);
         }
     }
@@ -192,9 +192,8 @@ final class DataDirectory implements AutoCloseable {
         if (!asCreated || !configured.containsAll(stored)) {
             throw new StartupRefusedException(
                     "Group " + group.number() + " was created on the nodes " + stored
-                            + ", and the configuration places it on " + new TreeSet<>(configured) + ".",
-                    "Start all nodes with the nodes and replicas with which the cluster was created, or with empty data"
-                            + " directories if it was never used.");
+                            + ", but the configuration assigns it to " + new TreeSet<>(configured) + ".",
+                    "Start all nodes with the original values of assent.cluster.nodes and replicas. If the cluster was never used, you can instead start them with empty data directories.");
         }
     }
 

@@ -62,7 +62,7 @@ final class DiskSpace {
         try {
             return Files.deleteIfExists(ballast);
         } catch (IOException e) {
-            LOG.error("The ballast {} cannot be deleted", ballast, e);
+            LOG.error("Failed to delete the ballast file {}", ballast, e);
             return false;
         }
     }
@@ -93,7 +93,7 @@ final class DiskSpace {
             }
             DurableFiles.force(ballast);
         } catch (IOException e) {
-            LOG.warn("The ballast {} could not be written", ballast, e);
+            LOG.warn("Failed to write the ballast file {}", ballast, e);
             release();
         }
     }

@@ -76,8 +76,8 @@ final class EngineStart {
             return server;
         } catch (IOException e) {
             throw new StartupRefusedException(
-                    "The replicated log cannot be started: " + rootOf(e) + ".",
-                    "See the cause below; do not delete anything in " + topology.dataDir() + ".",
+                    "Failed to start the replicated log: " + rootOf(e) + ".",
+                    "See the cause below. Do not delete anything in " + topology.dataDir() + ".",
                     e);
         } finally {
             if (!started && server != null) {
@@ -96,16 +96,15 @@ final class EngineStart {
             loopback = InetAddress.getByName(peer.host()).isLoopbackAddress();
         } catch (UnknownHostException e) {
             throw new StartupRefusedException(
-                    "The host of the replicated log, " + peer.host() + ", is not known here.",
+                    "The Raft host " + peer.host() + " cannot be resolved.",
                     "Correct the raft address of node " + peer.node() + " in assent.cluster.nodes.",
                     e);
         }
         if (!loopback && tls == null && !properties.open()) {
             throw new StartupRefusedException(
-                    "The replicated log would listen on " + peer.address() + ", which others can reach, without"
-                            + " certificates: whoever reaches it could change it.",
-                    "Set assent.raft.ssl-bundle, or say that only the nodes can reach this address:"
-                            + " assent.raft.open=true.");
+                    "The replicated log would listen on " + peer.address()
+                            + ", which is not a loopback address, without TLS. Anyone who can reach it could modify the log.",
+                    "Set assent.raft.ssl-bundle, or set assent.raft.open=true if only the cluster's nodes can reach this address.");
         }
     }
 
@@ -118,7 +117,8 @@ final class EngineStart {
         EngineSettings.directories(settings, directory.groups().resolve("none"), directory.removed());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(own.id()))
-                .setStateMachineRegistry(id -> Objects.requireNonNull(byId.get(id), "No such group here: " + id))
+                .setStateMachineRegistry(
+                        id -> Objects.requireNonNull(byId.get(id), "This node does not host group " + id))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)
                 .setParameters(parameters())
@@ -147,7 +147,7 @@ final class EngineStart {
         } catch (ExitUtils.ExitException e) {
             throw new StartupRefusedException(
                     "The replicated log cannot listen on " + peer.address() + ": " + rootOf(e) + ".",
-                    "Stop what uses the address, or correct the raft address of node " + peer.node()
+                    "Stop the process that uses the address, or correct the raft address of node " + peer.node()
                             + " in assent.cluster.nodes.",
                     e);
         }
@@ -160,7 +160,7 @@ final class EngineStart {
         Optional<Throwable> failure =
                 EngineCall.failureOf(() -> server.groupManagementAsync(request)).join();
         if (failure.isPresent()) {
-            throw new IOException("Group " + log.group().number() + " cannot be opened", failure.get());
+            throw new IOException("Failed to open group " + log.group().number(), failure.get());
         }
         log.open(server.getDivision(log.id()), crashes);
     }
@@ -182,7 +182,7 @@ final class EngineStart {
             server.close();
         } catch (IOException | RuntimeException e) {
             // The start has already failed, and that failure is the one to report.
-            LOG.debug("The engine did not close after a start that failed", e);
+            LOG.debug("Failed to close the Raft server after a failed start", e);
         }
     }
 

@@ -76,7 +76,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         String number = Integer.toString(group.number());
         this.submitter = new Submitter(number, origin, limits.pendingBatches(), this, this::tell);
         this.appends = Timer.builder("assent.log.append")
-                .description("Time from handing a batch over to its application")
+                .description("Time from submitting a batch to the log until it is applied")
                 .tag("group", number)
                 .register(meters);
         Gauge.builder("assent.log.lag", this, GroupLog::lag)
@@ -84,11 +84,11 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
                 .tag("group", number)
                 .register(meters);
         Gauge.builder("assent.log.queue", submitter, Submitter::size)
-                .description("Batches handed over and not yet settled")
+                .description("Submitted batches whose result is not known yet")
                 .tag("group", number)
                 .register(meters);
         Gauge.builder("assent.leader", this, log -> log.leadership().ready() ? 1 : 0)
-                .description("1 where this node leads the group and is ready")
+                .description("1 if this node leads the group and is ready, otherwise 0")
                 .tag("group", number)
                 .register(meters);
     }
@@ -148,7 +148,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         caughtUp = progress.look(applied.getIndex(), committed, follows);
         if (progress.isStuck()) {
             LOG.error(
-                    "group={} applies nothing: it stands at entry {} and {} are committed",
+                    "The replica has stopped applying entries: group={} appliedIndex={} commitIndex={}",
                     group.number(),
                     applied.getIndex(),
                     committed);
@@ -349,7 +349,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
 
     @Override
     public void logFailed(@Nullable Throwable cause) {
-        node.fail("The log of group " + group.number() + " cannot be written any more.", cause);
+        node.fail("The log of group " + group.number() + " can no longer be written.", cause);
     }
 
     @Override

@@ -107,8 +107,8 @@ final class GroupStateMachine extends BaseStateMachine {
     private void load(SingleFileSnapshotInfo snapshot) throws IOException {
         GroupState loaded = snapshots.read(snapshot);
         if (loaded.group() != state.group()) {
-            throw new IOException(
-                    "The snapshot " + snapshot.getFile() + " is of group " + loaded.group() + ", not " + state.group());
+            throw new IOException("The snapshot " + snapshot.getFile() + " belongs to group " + loaded.group()
+                    + ", not " + state.group());
         }
         state = loaded;
         setLastAppliedTermIndex(snapshot.getTermIndex());
@@ -126,7 +126,7 @@ final class GroupStateMachine extends BaseStateMachine {
             } catch (IOException e) {
                 // Ratis does not expect this call to fail, but must not discard the log for an unsynced snapshot.
                 hooks.logFailed(e);
-                throw new IllegalStateException("The received snapshot cannot be forced to disk", e);
+                throw new IllegalStateException("Failed to sync the received snapshot to disk", e);
             }
             getLifeCycle().transition(LifeCycle.State.PAUSING);
             getLifeCycle().transition(LifeCycle.State.PAUSED);
@@ -139,10 +139,10 @@ final class GroupStateMachine extends BaseStateMachine {
         synchronized (installing) {
             SingleFileSnapshotInfo installed = snapshots.latestInstalled();
             if (installed == null) {
-                throw new IOException("The installed snapshot is not there");
+                throw new IOException("The installed snapshot is missing");
             }
             getLifeCycle().startAndTransition(() -> load(installed), IOException.class);
-            LOG.info("group={} continues from the leader's snapshot at {}", state.group(), installed.getTermIndex());
+            LOG.info("Installed the leader's snapshot: group={} position={}", state.group(), installed.getTermIndex());
         }
     }
 
@@ -163,7 +163,7 @@ final class GroupStateMachine extends BaseStateMachine {
                 .setStateMachineContext(batch)
                 .build();
         if (batch == null) {
-            context.setException(new IOException("Only the node that leads writes to its log"));
+            context.setException(new IOException("Only the leader's own process may append to the log"));
         }
         return context;
     }
@@ -175,7 +175,7 @@ final class GroupStateMachine extends BaseStateMachine {
     @Override
     public TransactionContext preAppendTransaction(TransactionContext context) throws IOException {
         if (!(context.getStateMachineContext() instanceof PendingBatch batch) || !batch.append()) {
-            throw new StateMachineException("The batch was given up before it was appended", false);
+            throw new StateMachineException("The batch was abandoned before it was appended", false);
         }
         return context;
     }
@@ -269,7 +269,7 @@ final class GroupStateMachine extends BaseStateMachine {
             return at.getIndex();
         } catch (IOException | RuntimeException e) {
             snapshotRetryAt = System.nanoTime() + SNAPSHOT_RETRY_NANOS;
-            LOG.error("group={} could not take a snapshot at {}, tries again later", state.group(), at, e);
+            LOG.error("Failed to take a snapshot, will retry later: group={} position={}", state.group(), at, e);
             return RaftLog.INVALID_LOG_INDEX;
         }
     }

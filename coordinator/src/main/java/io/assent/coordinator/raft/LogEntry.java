@@ -55,7 +55,7 @@ record LogEntry(Origin origin, long batch, long term, List<LogRecord> records) {
             out.writeLong(term);
             out.write(body);
         } catch (IOException e) {
-            throw new UncheckedIOException("An entry could not be encoded", e);
+            throw new UncheckedIOException("Failed to encode a log entry", e);
         }
         return bytes.toByteArray();
     }
@@ -71,15 +71,16 @@ record LogEntry(Origin origin, long batch, long term, List<LogRecord> records) {
         try {
             int format = in.readUnsignedByte();
             if (format != FORMAT && format != WITHOUT_TERM) {
-                throw new IllegalArgumentException("The log has an entry of format " + format + ", this version reads "
-                        + WITHOUT_TERM + " and " + FORMAT + ": run a newer version");
+                throw new IllegalArgumentException(
+                        "The log has an entry of format " + format + ", but this version supports only formats "
+                                + WITHOUT_TERM + " and " + FORMAT + ". Run a newer version");
             }
             Origin origin = new Origin(in.readUTF(), in.readLong());
             long batch = in.readLong();
             long term = format == WITHOUT_TERM ? UNTOLD : in.readLong();
             return new LogEntry(origin, batch, term, LogRecordCodec.decode(in.readAllBytes()));
         } catch (IOException e) {
-            throw new UncheckedIOException("A log entry is cut short", e);
+            throw new UncheckedIOException("A log entry is truncated", e);
         }
     }
 }

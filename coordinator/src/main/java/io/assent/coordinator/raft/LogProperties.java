@@ -12,22 +12,22 @@ import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The replicated log. The defaults are right for a LAN; what decides about durability cannot be set.
+ * Configuration properties for the replicated log. The defaults suit a LAN. Durability is not configurable.
  *
- * @param election How leaders are elected.
- * @param append How batches are handed to the log.
- * @param segment How the log is kept on disk and in memory, for each group.
- * @param snapshot How the state is written, so that the log before it can go.
- * @param space What happens when the disk becomes full.
- * @param stagingTimeout How long a new replica may take to catch up.
- * @param transferTimeout How long handing over the leadership of a group may take when the node stops.
- * @param closeTimeout How long closing the log may take when the node stops.
- * @param marker File that says which node and groups the data belong to; in the data directory when not set. On
- *     another volume than the data it also notices that the whole data directory was lost.
- * @param sslBundle Name of the SSL bundle (spring.ssl.bundle) with this node's certificate and the authority of all
- *     nodes; nodes then accept each other only by certificate.
- * @param open Whether to replicate without certificates on an address that is not loopback: who reaches it can change
- *     the log.
+ * @param election Leader election.
+ * @param append Submission of batches to the log.
+ * @param segment Storage and caching of each group's log segments.
+ * @param snapshot Snapshots, which allow earlier log entries to be purged.
+ * @param space Handling of low disk space.
+ * @param stagingTimeout Maximum time for a new replica to catch up.
+ * @param transferTimeout Maximum time to wait for a leadership transfer, for example during shutdown.
+ * @param closeTimeout Maximum time to wait for the log to close during shutdown.
+ * @param marker File that records the node and groups to which the data belongs. Defaults to a file in the data
+ *     directory. Place it on another volume to also detect the loss of the whole data directory.
+ * @param sslBundle Name of the SSL bundle (spring.ssl.bundle) that contains this node's certificate and the cluster's
+ *     certificate authority. When set, nodes require mutual TLS for replication.
+ * @param open Whether to allow replication without TLS on a non-loopback address. Anyone who can reach that address can
+ *     then modify the log.
  */
 @ConfigurationProperties("assent.raft")
 public record LogProperties(
@@ -44,11 +44,12 @@ public record LogProperties(
         @DefaultValue("false") boolean open) {
 
     /**
-     * How leaders are elected. Shorter times find a dead leader earlier and depose a busy one more often.
+     * Leader election. Shorter timeouts detect a failed leader sooner, but depose a busy leader more often.
      *
-     * @param timeoutMin A follower stands for election when it hears nothing of a leader for a random time; the shortest.
-     * @param timeoutMax The longest such time.
-     * @param stepDownWait How long a leader that lost its majority does not stand again.
+     * @param timeoutMin Lower bound of the random election timeout. A follower starts an election if it receives
+     *     nothing from the leader within that timeout.
+     * @param timeoutMax Upper bound of the random election timeout.
+     * @param stepDownWait Time that a leader waits after losing its majority before it starts another election.
      */
     public record Election(
             @DefaultValue("500ms") Duration timeoutMin,
@@ -59,19 +60,20 @@ public record LogProperties(
             isTrue(timeoutMin.toMillis() >= 50, "assent.raft.election.timeout-min must be at least 50ms");
             isTrue(
                     timeoutMax.compareTo(timeoutMin) > 0 && timeoutMax.compareTo(Duration.ofHours(1)) <= 0,
-                    "assent.raft.election.timeout-max must be more than assent.raft.election.timeout-min, and 1h at most");
+                    "assent.raft.election.timeout-max must be greater than assent.raft.election.timeout-min and at most 1h");
             between("election.step-down-wait", stepDownWait, "1ms", "1h");
         }
     }
 
     /**
-     * How batches are handed to the log.
+     * Submission of batches to the log.
      *
-     * @param timeout After which nobody waits for a batch any more: its fate is unknown then.
-     * @param pendingBatches How many batches of a group may be under way before more are refused.
-     * @param pendingSize How many bytes of a group may be under way in the engine before more are refused.
-     * @param bufferSize How many bytes one message to a follower carries at most.
-     * @param retryCacheExpiry How long the engine remembers answers; batches are never sent twice, so it needs none.
+     * @param timeout Maximum time to wait for a batch to be applied. After that, its result is treated as unknown.
+     * @param pendingBatches Maximum number of batches in flight per group. Further batches are rejected.
+     * @param pendingSize Maximum total size of the batches in flight per group. Further batches are rejected.
+     * @param bufferSize Maximum size of one replication message to a follower.
+     * @param retryCacheExpiry How long Ratis caches responses for retried requests. Assent submits each batch only once
+     *     and does not rely on this cache.
      */
     public record Append(
             @DefaultValue("10s") Duration timeout,
@@ -84,7 +86,7 @@ public record LogProperties(
             between("append.timeout", timeout, "100ms", "1h");
             isTrue(
                     pendingBatches >= 1 && pendingBatches <= 4_096,
-                    "assent.raft.append.pending-batches must be 1 to 4,096");
+                    "assent.raft.append.pending-batches must be between 1 and 4096");
             between("append.pending-size", pendingSize, ENTRIES, "1GB");
             between("append.buffer-size", bufferSize, ENTRIES, MESSAGE);
             between("append.retry-cache-expiry", retryCacheExpiry, "1ms", "1h");
@@ -92,13 +94,13 @@ public record LogProperties(
     }
 
     /**
-     * How the log is kept on disk and in memory, for each group.
+     * Storage and caching of each group's log segments.
      *
-     * @param size Size of a file of the log.
-     * @param preallocated How much of a file is allocated at a time.
-     * @param writeBuffer Size of the buffer in front of a file; at least assent.raft.append.buffer-size.
-     * @param cachedSegments How many files are kept in memory beside the one that is written.
-     * @param cachedSize How many bytes of files are kept in memory.
+     * @param size Maximum size of a log segment file.
+     * @param preallocated Amount of disk space that is preallocated at a time for a segment.
+     * @param writeBuffer Size of a segment's write buffer. Must be at least assent.raft.append.buffer-size.
+     * @param cachedSegments Maximum number of segments cached in memory per group, in addition to the open segment.
+     * @param cachedSize Maximum total size of the segments cached in memory per group.
      */
     public record Segment(
             @DefaultValue("8MB") DataSize size,
@@ -111,20 +113,20 @@ public record LogProperties(
             between("segment.size", size, "4KB", "1GB");
             isTrue(
                     preallocated.toBytes() >= 1024 && preallocated.compareTo(size) <= 0,
-                    "assent.raft.segment.preallocated must be 1KB to assent.raft.segment.size");
+                    "assent.raft.segment.preallocated must be between 1KB and assent.raft.segment.size");
             between("segment.write-buffer", writeBuffer, ENTRIES, MESSAGE);
             isTrue(cachedSegments >= 2, "assent.raft.segment.cached-segments must be at least 2");
-            isTrue(cachedSize.toBytes() > 0, "assent.raft.segment.cached-size must be more than nothing");
+            isTrue(cachedSize.toBytes() > 0, "assent.raft.segment.cached-size must be positive");
         }
     }
 
     /**
-     * How the state is written, so that the log before it can go.
+     * Snapshots, which allow earlier log entries to be purged.
      *
-     * @param threshold After how many entries a snapshot is taken.
-     * @param interval After how much time a snapshot is taken when there were entries at all; 0 for never.
-     * @param retained How many snapshots are kept; 2 at least, as one may be on its way to a follower.
-     * @param onStop Whether to take a snapshot when the node stops: a slower stop for a faster start.
+     * @param threshold Number of log entries after which a snapshot is taken.
+     * @param interval Interval at which a snapshot is taken if there are new log entries. Set to 0 to disable.
+     * @param retained Number of snapshots to retain. Must be at least 2, because one may be in transfer to a follower.
+     * @param onStop Whether to take a snapshot during shutdown, which slows the shutdown and speeds up the next start.
      */
     public record Snapshot(
             @DefaultValue("20000") long threshold,
@@ -140,12 +142,13 @@ public record LogProperties(
     }
 
     /**
-     * What happens when the disk becomes full.
+     * Handling of low disk space.
      *
-     * @param low With less free space than this the node leads no group if another can, and takes no batches.
-     * @param ballast Size of a file that is deleted when the disk is full, so that the vote can still be written; the
-     *     node stops then. 0 for none.
-     * @param checkInterval How often the free space is looked at.
+     * @param low Free disk space below which the node rejects writes and transfers the leadership of its groups to
+     *     other nodes.
+     * @param ballast Size of a file that reserves disk space. When the disk is full, the node deletes the file so that
+     *     it can still persist its Raft vote, and then shuts down. Set to 0 to disable.
+     * @param checkInterval Interval at which the free disk space is checked.
      */
     public record Space(
             @DefaultValue("256MB") DataSize low,
@@ -162,7 +165,7 @@ public record LogProperties(
     /** Two entries of {@link Log#MAX_ENTRY_BYTES}. */
     private static final String ENTRIES = 2 * Log.MAX_ENTRY_BYTES / (1024 * 1024) + "MB";
 
-    /** The engine's messages have 64 MB at most, and need one of them for themselves. */
+    /** Ratis limits a message to 64 MB, of which it reserves 1 MB for its own use. */
     private static final String MESSAGE = "63MB";
 
     public LogProperties {
@@ -180,12 +183,12 @@ public record LogProperties(
         isTrue(
                 time.compareTo(DurationStyle.SIMPLE.parse(least)) >= 0
                         && time.compareTo(DurationStyle.SIMPLE.parse(most)) <= 0,
-                "assent.raft." + name + " must be " + least + " to " + most);
+                "assent.raft." + name + " must be between " + least + " and " + most);
     }
 
     private static void between(String name, DataSize size, String least, String most) {
         isTrue(
                 size.compareTo(DataSize.parse(least)) >= 0 && size.compareTo(DataSize.parse(most)) <= 0,
-                "assent.raft." + name + " must be " + least + " to " + most);
+                "assent.raft." + name + " must be between " + least + " and " + most);
     }
 }

@@ -39,7 +39,7 @@ final class Membership {
     /** How long a call waits for a change. Sufficient when the new replica has little to catch up on. */
     private static final long PATIENCE_MILLIS = 1_000;
 
-    private static final String UNDER_WAY = "a change of its replicas is under way";
+    private static final String UNDER_WAY = "a membership change is in progress";
 
     private final Topology topology;
     private final LogProperties properties;
@@ -65,8 +65,11 @@ final class Membership {
         return EngineCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
                 .thenAccept(failure -> failure.ifPresentOrElse(
                         cause -> LOG.warn(
-                                "group={} could not be handed over to node={}: {}", group, next, cause.toString()),
-                        () -> LOG.info("group={} is handed over to node={}", group, next)));
+                                "Failed to transfer leadership: group={} node={} error={}",
+                                group,
+                                next,
+                                cause.toString()),
+                        () -> LOG.info("Transferred leadership: group={} node={}", group, next)));
     }
 
     /** Returns the eligible, responsive follower with the most complete log. */
@@ -95,7 +98,7 @@ final class Membership {
         } else if (present.get().getId().toString().equals(replica)) {
             return settled(members);
         } else if (replica != null) {
-            obstacle = "node " + node + " has the replica " + present.get().getId() + ", which has to leave first";
+            obstacle = "node " + node + " has the replica " + present.get().getId() + ", which must be removed first";
         } else {
             obstacle = whyNotLost(division, present.get().getId());
         }
@@ -112,14 +115,14 @@ final class Membership {
         Optional<Topology.Peer> peer =
                 topology.peer(node).filter(known -> log.group().nodes().contains(node));
         if (peer.isEmpty()) {
-            return CompletableFuture.completedFuture(standing(members, "the group is not placed on node " + node));
+            return CompletableFuture.completedFuture(standing(members, "the group is not assigned to node " + node));
         }
         if (!ReplicaId.isAnotherOf(node, replica)) {
-            return CompletableFuture.completedFuture(standing(
-                    members,
-                    replica
-                            + " was taken out of the group and does not come back: the node has to join with an empty data"
-                            + " directory, as a new replica"));
+            return CompletableFuture.completedFuture(
+                    standing(
+                            members,
+                            replica
+                                    + " was removed from the group and cannot rejoin; the node must join as a new replica with an empty data directory"));
         }
         List<RaftPeer> grown = new ArrayList<>(members);
         grown.add(peer.get().replica(replica));
@@ -135,12 +138,12 @@ final class Membership {
                         .anyMatch(follower -> follower.replica().equals(replica.toString())
                                 && follower.silentMillis() >= LOST_AFTER_MILLIS)
                 ? null
-                : replica + " has been heard of within " + LOST_AFTER_MILLIS / 1_000 + " s";
+                : replica + " has responded within the last " + LOST_AFTER_MILLIS / 1_000 + " s";
     }
 
     private CompletableFuture<Members> change(RaftServer server, GroupLog log, List<RaftPeer> from, List<RaftPeer> to) {
         int group = log.group().number();
-        LOG.info("group={} is to have the replicas {}, and has {}", group, names(to), names(from));
+        LOG.info("Changing membership: group={} from={} to={}", group, names(from), names(to));
         var change = SetConfigurationRequest.Arguments.newBuilder()
                 .setServersInCurrentConf(from)
                 .setServersInNewConf(to)
@@ -154,15 +157,15 @@ final class Membership {
 
     private static Members changed(int group, List<RaftPeer> from, List<RaftPeer> to, Optional<Throwable> failure) {
         if (failure.isEmpty()) {
-            LOG.info("group={} has the replicas {}", group, names(to));
+            LOG.info("Membership changed: group={} replicas={}", group, names(to));
             return standing(to, null);
         }
         if (failure.get() instanceof ReconfigurationInProgressException) {
             return standing(from, UNDER_WAY);
         }
         String cause = failure.get().toString();
-        LOG.warn("group={} could not change its replicas to {}: {}", group, names(to), cause);
-        return standing(from, "the change failed: " + cause);
+        LOG.warn("Failed to change membership: group={} to={} error={}", group, names(to), cause);
+        return standing(from, "the membership change failed: " + cause);
     }
 
     private static CompletableFuture<Members> settled(List<RaftPeer> members) {

@@ -60,7 +60,7 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
         String format = content.getProperty("format", PLAIN);
         if (!format.equals(PLAIN) && !format.equals(WITH_REPLICA)) {
             throw new StartupRefusedException(
-                    "The file " + file + " is of format " + format + ", which this version does not know.",
+                    "The file " + file + " has format " + format + ", which this version does not support.",
                     "Run the version that wrote it, or a newer one.");
         }
         String node = content.getProperty("node", "");
@@ -83,7 +83,7 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
         Files.createDirectories(file.toAbsolutePath().getParent());
         boolean plain = replica.equals(node);
         List<String> lines = new ArrayList<>();
-        lines.add("# The data of this node; see its log before you change or delete anything.");
+        lines.add("# Identifies this node's data. Check the node's log before you change or delete anything.");
         lines.add("format=" + (plain ? PLAIN : WITH_REPLICA));
         lines.add("node=" + node);
         if (!plain) {

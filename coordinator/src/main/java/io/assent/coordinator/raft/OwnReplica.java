@@ -52,7 +52,7 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "The file " + file + " cannot be read: " + e + ".",
-                    "Check assent.node.data-dir and assent.raft.marker, their owner and their rights.",
+                    "Check the paths in assent.node.data-dir and assent.raft.marker, including their owner and permissions.",
                     e);
         }
     }
@@ -64,12 +64,11 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
     private static void refuseUnlessWhole(Topology topology, boolean hasData) {
         if (!hasData) {
             throw new StartupRefusedException(
-                    "The groups are to be restored, and " + topology.dataDir() + " is not empty.",
-                    "Move away all that is in it, and start again.");
+                    "Cannot restore the groups because " + topology.dataDir() + " is not empty.",
+                    "Move its contents elsewhere and restart the node.");
         }
         LOG.warn(
-                "assent.cluster.restore is not looked at, because there are data in {}. Take it out of the configuration:"
-                        + " with them lost, this node would go back to the old backup",
+                "Ignoring assent.cluster.restore because {} contains data. Remove the property, or this node will restore the old backup if it loses its data",
                 topology.dataDir());
     }
 

@@ -141,13 +141,13 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             level = space.look();
         } catch (IOException e) {
             throw new StartupRefusedException(
-                    "The free space of " + topology.dataDir() + " cannot be read.", "Check the volume.", e);
+                    "Failed to determine the free space of " + topology.dataDir() + ".", "Check the volume.", e);
         }
         if (level == DiskSpace.Level.FULL) {
             throw new StartupRefusedException(
                     "The disk of " + topology.dataDir() + " is full.",
-                    "Make room on it: at least " + properties.space().low() + " bytes. Do not delete anything in the"
-                            + " directory itself.");
+                    "Free disk space until at least " + properties.space().low().toBytes()
+                            + " bytes are available. Do not delete anything in the data directory.");
         }
         groups.forEach(group -> group.accept(level == DiskSpace.Level.AMPLE));
     }
@@ -159,7 +159,8 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                     try {
                         task.run();
                     } catch (RuntimeException e) {
-                        LOG.error("Watching the log failed, tries again in {}", interval, e);
+                        LOG.error(
+                                "A periodic check of the replicated log failed and will be retried in {}", interval, e);
                     }
                 },
                 nanos,
@@ -175,7 +176,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private void watchNode() {
         RaftServer present = server;
         if (present != null && present.getLifeCycleState().isClosingOrClosed()) {
-            fail("The engine of the replicated log closed itself.", null);
+            fail("The Raft server closed unexpectedly.", null);
         }
         for (GroupLog group : groups) {
             RaftServer.Division division = group.division();
@@ -186,7 +187,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         try {
             act(space.look());
         } catch (IOException e) {
-            LOG.error("The free space of {} cannot be read", topology.dataDir(), e);
+            LOG.error("Failed to determine the free space of {}", topology.dataDir(), e);
         }
     }
 
@@ -198,8 +199,8 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         groups.stream().filter(group -> group.status().accepting() != ample).forEach(group -> {
             LOG.warn(
                     ample
-                            ? "group={} takes batches: the disk of {} has enough room"
-                            : "group={} refuses batches: the disk of {} has little room",
+                            ? "Disk space has recovered, accepting writes: group={} directory={}"
+                            : "Disk space is low, rejecting writes: group={} directory={}",
                     group.group().number(),
                     topology.dataDir());
             group.accept(ample);
@@ -217,7 +218,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         GroupLog hosted = groups.stream()
                 .filter(log -> log.group().number() == group)
                 .findFirst()
-                .orElseThrow(() -> new IOException("The log of group " + group + " does not run here"));
+                .orElseThrow(() -> new IOException("This node does not host group " + group));
         return Snapshots.backUp(hosted, index);
     }
 
@@ -271,7 +272,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             try {
                 present.close();
             } catch (IOException e) {
-                LOG.warn("The engine did not close well", e);
+                LOG.warn("Failed to close the Raft server", e);
             }
         });
         try {
@@ -281,7 +282,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         }
         if (closer.isAlive()) {
             LOG.warn(
-                    "The engine did not close within {}; what it had acknowledged is on the disk",
+                    "The Raft server did not close within {}. All acknowledged entries are on disk",
                     properties.closeTimeout());
         }
     }
@@ -292,9 +293,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
      */
     private void engineCrashed(Thread thread, Throwable failure) {
         if (closing.get()) {
-            LOG.debug("Thread {} of the engine ended while it was closed", thread.getName(), failure);
+            LOG.debug("Raft thread {} failed during shutdown", thread.getName(), failure);
         } else {
-            fail("Thread " + thread.getName() + " of the engine ended with an exception.", failure);
+            fail("Raft thread " + thread.getName() + " terminated with an exception.", failure);
         }
     }
 
@@ -303,8 +304,8 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
      */
     void failClosed(int group) {
         fail(
-                "The engine closed group " + group + ", as it does when the other nodes have taken this replica, "
-                        + own.id() + ", out of it.",
+                "The Raft server closed group " + group + ". This happens when the other nodes have removed replica "
+                        + own.id() + " from the group.",
                 null);
     }
 
@@ -314,7 +315,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             return;
         }
         if (space.release()) {
-            LOG.error("The ballast is released, so that the vote can still be written");
+            LOG.error("Deleted the ballast file so that the Raft vote can still be persisted");
         }
         groups.forEach(group -> group.accept(false));
         end.because(reason, cause);

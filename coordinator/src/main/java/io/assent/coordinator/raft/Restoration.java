@@ -67,15 +67,15 @@ record Restoration(Topology topology, String replica, Path backups) {
         }
         if (!present.equals(missing)) {
             throw new StartupRefusedException(
-                    "The directory " + backups + " has the backups " + present + ", and the cluster needs " + missing
-                            + ".",
-                    "Put the backup of each group there, and leave assent.cluster.groups as it was.");
+                    "The directory " + backups + " contains the backups " + present + ", but the cluster needs "
+                            + missing + ".",
+                    "Put the backup of each group in that directory, and keep the original value of assent.cluster.groups.");
         }
         if (topology.hosted().count() != topology.groups().size()) {
             throw new StartupRefusedException(
-                    "Node " + topology.self() + " does not hold every group, and one node has to found them all.",
-                    "Restore on a node that holds every group; where there is none, raise assent.cluster.replicas to the"
-                            + " number of nodes, on all of them.");
+                    "Node " + topology.self()
+                            + " does not host every group, but a single node must restore all groups.",
+                    "Restore on a node that hosts every group. If there is none, set assent.cluster.replicas to the number of nodes on every node.");
         }
     }
 
@@ -100,7 +100,7 @@ record Restoration(Topology topology, String replica, Path backups) {
         SnapshotStore.write(
                 state, snapshots.resolve(SimpleStateMachineStorage.getSnapshotFileName(at.getTerm(), at.getIndex())));
         LOG.info(
-                "group={} is founded anew from {}, which ends at {}: {} transactions have an outcome and {} are unfinished",
+                "Restored from a backup: group={} file={} position={} finishedTransactions={} unfinishedTransactions={}",
                 group,
                 file,
                 at,
@@ -114,7 +114,7 @@ record Restoration(Topology topology, String replica, Path backups) {
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "The backup " + file + " cannot be used: " + e.getMessage() + ".",
-                    "Copy it again, or take another one.",
+                    "Copy the file again, or use another backup.",
                     e);
         }
     }
@@ -133,7 +133,7 @@ record Restoration(Topology topology, String replica, Path backups) {
         long left = -1 - before.incarnation();
         if (left == 0) {
             throw new StartupRefusedException(
-                    "No incarnation sorts after that of the backup.", "Start a new cluster instead.");
+                    "The backup already has the highest possible incarnation number.", "Start a new cluster instead.");
         }
         byte[] key = new byte[IncarnationKey.LENGTH];
         RANDOM.nextBytes(key);

@@ -105,7 +105,7 @@ final class SnapshotStore {
         long needed = last == null ? 0 : 2 * last.getFile().getFileSize();
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < needed) {
-            throw new IOException("A snapshot may need " + needed + " bytes, and " + free + " are free");
+            throw new IOException("A snapshot may need " + needed + " bytes, but only " + free + " are free");
         }
     }
 
@@ -129,7 +129,7 @@ final class SnapshotStore {
         MD5Hash sum = MD5Hash.newInstance(digest.digest());
         if (!sum.equals(expected)) {
             throw new IOException(
-                    "The snapshot " + file + " does not match its sum: " + sum + " instead of " + expected);
+                    "The snapshot " + file + " does not match its checksum: " + sum + " instead of " + expected);
         }
         return state;
     }

@@ -31,7 +31,7 @@ final class Snapshots {
         int number = group.group().number();
         var unused = take(group)
                 .thenAccept(failure ->
-                        failure.ifPresent(e -> LOG.warn("group={} took no snapshot at its time", number, e)));
+                        failure.ifPresent(e -> LOG.warn("Failed to take a scheduled snapshot: group={}", number, e)));
     }
 
     /**
@@ -40,8 +40,8 @@ final class Snapshots {
      * @throws IOException if no such snapshot could be taken
      */
     static Backup backUp(GroupLog group, long index) throws IOException {
-        IOException failure =
-                new IOException("The log of group " + group.group().number() + " took no snapshot");
+        IOException failure = new IOException(
+                "Failed to take a snapshot of group " + group.group().number());
         for (int i = 0; i < ATTEMPTS; i++) {
             try {
                 take(group).join().ifPresent(failure::addSuppressed);

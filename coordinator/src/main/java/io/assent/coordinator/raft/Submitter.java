@@ -144,7 +144,7 @@ final class Submitter implements AutoCloseable {
     private void submit(PendingBatch batch) {
         var unused = EngineCall.failureOf(() -> engine.submit(batch.number(), entryOf(batch)))
                 .thenAccept(failure -> failure.ifPresent(cause -> {
-                    LOG.debug("log={} batch={} was not applied here", name, batch.number(), cause);
+                    LOG.debug("A batch was not applied locally: log={} batch={}", name, batch.number(), cause);
                     giveUp(batch);
                 }));
     }
@@ -154,7 +154,7 @@ final class Submitter implements AutoCloseable {
         // A Ratis leader steps down if an entry exceeds its buffer.
         if (entry.length > Log.MAX_ENTRY_BYTES) {
             LOG.error(
-                    "log={} refused a batch of {} records: {} bytes are more than {}",
+                    "Rejected a batch that is too large: log={} records={} bytes={} limit={}",
                     name,
                     batch.records().size(),
                     entry.length,

@@ -118,8 +118,7 @@ final class AccessFilter extends OncePerRequestFilter {
         PathContainer path = ServletRequestPathUtils.parse(request).pathWithinApplication();
         if (caller == null && !AccessRules.isOpen(request.getMethod(), path)) {
             throw AccessRefusedException.unauthenticated(
-                    "This coordinator demands a secret. Send it as \"Authorization: Bearer <secret>\"; it is the"
-                            + " assent.security.secret of the coordinators, or that of a client in assent.security.clients.");
+                    "This coordinator requires authentication. Send \"Authorization: Bearer <secret>\" with the coordinators' assent.security.secret or the secret of a client in assent.security.clients.");
         }
         if (caller == null) {
             return Caller.STRANGER;

@@ -32,21 +32,19 @@ public final class AccessRefusedException extends RuntimeException {
 
     static AccessRefusedException ofRoles(Caller caller, String what, Collection<Role> needed) {
         String missing = needed.isEmpty()
-                ? "the secret of assent.security.secret, which no client replaces there"
+                ? "the shared secret (assent.security.secret), because no role grants access"
                 : new TreeSet<>(needed).stream().map(Role::name).collect(Collectors.joining(" or ", "the role ", ""));
         return new AccessRefusedException(
                 ProblemType.FORBIDDEN,
-                "The client \"" + caller.description() + "\" has no right to " + what
-                        + ": it needs " + missing + ". An operator can change that in assent.security.clients of every"
-                        + " coordinator.");
+                "The client \"" + caller.description() + "\" is not permitted to " + what + ": it needs " + missing
+                        + ". Roles are configured in assent.security.clients on every coordinator.");
     }
 
     static AccessRefusedException ofParticipant(Caller caller, String participant) {
         String shown = participant.length() <= LONGEST_SHOWN ? participant : participant.substring(0, LONGEST_SHOWN);
         return new AccessRefusedException(
                 ProblemType.FORBIDDEN,
-                "The client \"" + caller.description() + "\" has no right to speak for the"
-                        + " participant \"" + shown + "\". An operator can name it in participants of the client, in"
-                        + " assent.security.clients of every coordinator.");
+                "The client \"" + caller.description() + "\" is not permitted to act for the participant \"" + shown
+                        + "\". Add the ID to the client's participants in assent.security.clients on every coordinator.");
     }
 }

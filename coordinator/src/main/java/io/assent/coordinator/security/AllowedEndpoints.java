@@ -84,7 +84,7 @@ public class AllowedEndpoints {
             return new AllowedEndpoints(rules);
         } catch (IllegalArgumentException e) {
             throw new StartupRefusedException(
-                    property + " cannot be read: " + e.getMessage() + ".",
+                    property + " is not valid: " + e.getMessage() + ".",
                     "Use host names, patterns with *, IP addresses, or ranges such as 10.1.0.0/16, each with an"
                             + " optional :port.");
         }
@@ -133,7 +133,7 @@ public class AllowedEndpoints {
             return refused(Refusal.NOT_ALLOWED, "must begin with http:// or https://");
         }
         if (uri.getRawUserInfo() != null || uri.getRawFragment() != null) {
-            return refused(Refusal.NOT_ALLOWED, "must have neither user info nor a fragment");
+            return refused(Refusal.NOT_ALLOWED, "must not contain user info or a fragment");
         }
         int defaultPort = scheme.equals("https") ? 443 : 80;
         return allows(host, uri.getPort() < 0 ? defaultPort : uri.getPort())

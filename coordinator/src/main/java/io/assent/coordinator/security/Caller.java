@@ -40,7 +40,7 @@ public record Caller(
         if (request.getAttribute(ATTRIBUTE) instanceof Caller caller) {
             return caller;
         }
-        throw new IllegalStateException("A request came past the filter that asks who sends it");
+        throw new IllegalStateException("The request has no caller because it bypassed AccessFilter");
     }
 
     void sends(HttpServletRequest request) {

@@ -72,9 +72,8 @@ public final class Callers {
                 if (seen.stream().anyMatch(token::matches)) {
                     throw new StartupRefusedException(
                             "The client \"" + client.caller().name()
-                                    + "\" of assent.security.clients has a secret that is"
-                                    + " also that of another client, or assent.security.secret.",
-                            "Give each client a secret of its own: it is all that tells them apart.");
+                                    + "\" in assent.security.clients has the same secret as another client or as assent.security.secret.",
+                            "Give each client a unique secret, because the secret identifies the client.");
                 }
                 seen.add(token);
             }
@@ -82,9 +81,8 @@ public final class Callers {
         SecurityProperties.Jwt jwt = properties.jwt();
         if (properties.twoPerson() && (shared != null || clients.isEmpty() && jwt == null)) {
             throw new StartupRefusedException(
-                    "assent.security.two-person is true, and one person could give two names: callers are not told apart.",
-                    "Name the operators in assent.security.clients or by assent.security.jwt, and set no"
-                            + " assent.security.secret.");
+                    "assent.security.two-person is true, but callers are not identified individually, so one person could use two names.",
+                    "Identify the operators with assent.security.clients or assent.security.jwt, and remove assent.security.secret.");
         }
         return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt, bundles));
     }
@@ -125,7 +123,7 @@ public final class Callers {
                     // Secrets are unique at startup, but a reloaded file can introduce a duplicate.
                     if (found != null && !found.equals(client.caller())) {
                         LOG.warn(
-                                "Two clients have the same secret, which is refused: {}, {}",
+                                "Rejected a secret that two clients share: {}, {}",
                                 found.description(),
                                 client.caller().description());
                         return null;

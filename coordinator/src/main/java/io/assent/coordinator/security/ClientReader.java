@@ -31,12 +31,12 @@ final class ClientReader {
             require(
                     client.name() != null && NAME.matcher(name).matches(),
                     setting
-                            + ".name is missing, or has other characters than letters, digits and ._@-, or more than 64.",
-                    "Name the service or the person: the name stands in logs and refusals.");
+                            + ".name is missing or invalid. It must consist of 1 to 64 letters, digits or the characters ._@-.",
+                    "Set it to the name of the service or person. The name appears in logs and error responses.");
             require(
                     names.add(name),
-                    setting + ".name is \"" + name + "\", as that of an earlier client.",
-                    "Give each client a name of its own. One client may have two secrets.");
+                    setting + ".name is \"" + name + "\", which another client already uses.",
+                    "Give each client a unique name. One client may have two secrets.");
             checkRights(client, setting);
             RotatingSecret secret = Secrets.read(setting + ".secret", client.secret(), client.secretFile(), nanos);
             require(
@@ -62,36 +62,36 @@ final class ClientReader {
             subject = new X500Principal(given);
         } catch (IllegalArgumentException e) {
             throw new StartupRefusedException(
-                    setting + ".certificate is \"" + given + "\", which is no subject of a certificate.",
-                    "Write it as \"openssl x509 -noout -subject -nameopt RFC2253\" shows it, such as CN=bank-a,O=Bank.");
+                    setting + ".certificate is \"" + given + "\", which is not a valid certificate subject.",
+                    "Use the format that \"openssl x509 -noout -subject -nameopt RFC2253\" prints, such as CN=bank-a,O=Bank.");
         }
         require(
                 earlier.add(subject),
-                setting + ".certificate is \"" + given + "\", as that of an earlier client.",
-                "Give each client a certificate of its own: it is all that tells them apart.");
+                setting + ".certificate is \"" + given + "\", which another client already uses.",
+                "Give each client a unique certificate subject, because the subject identifies the client.");
         return subject;
     }
 
     private static void checkRights(SecurityProperties.Client client, String setting) {
         require(
                 !client.roles().isEmpty(),
-                setting + ".roles is missing: the client \"" + client.name() + "\" could do nothing.",
-                "Name at least one of INITIATOR, PARTICIPANT, OPERATOR, VIEWER and NODE.");
+                setting + ".roles is missing, so the client \"" + client.name() + "\" has no permissions.",
+                "Set at least one of INITIATOR, PARTICIPANT, OPERATOR, VIEWER and NODE.");
         boolean speaks = client.roles().contains(Role.PARTICIPANT);
         require(
                 !speaks || !client.participants().isEmpty(),
-                setting + " has the role PARTICIPANT and no participants.",
-                "Set " + setting + ".participants to the participant ids for which it may speak, those of"
-                        + " assent.participant.id.");
+                setting + " has the role PARTICIPANT but no participants.",
+                "Set " + setting
+                        + ".participants to the participant IDs (assent.participant.id) for which the client may act.");
         require(
                 speaks || client.participants().isEmpty(),
-                setting + ".participants is set, and the role PARTICIPANT is missing.",
-                "Add the role, or take the participants away.");
+                setting + ".participants is set, but the role PARTICIPANT is missing.",
+                "Add the role, or remove the participants.");
         for (String participant : client.participants()) {
             require(
                     Member.isParticipantId(participant),
-                    setting + ".participants has \"" + participant + "\", which is no participant id.",
-                    "A participant id has 1 to 64 letters, digits, dots, dashes or underscores.");
+                    setting + ".participants contains \"" + participant + "\", which is not a valid participant ID.",
+                    "A participant ID consists of 1 to 64 letters, digits, dots, dashes or underscores.");
         }
     }
 

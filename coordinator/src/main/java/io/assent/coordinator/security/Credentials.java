@@ -100,9 +100,9 @@ public final class Credentials {
     public void requireForNodes() {
         if (callers.needSecret() && forNodes().isEmpty()) {
             throw new StartupRefusedException(
-                    "The coordinators of this cluster could not call each other: no client of assent.security.clients"
+                    "The coordinators of this cluster cannot authenticate to each other because no client in assent.security.clients"
                             + " has the role NODE.",
-                    "Add one with roles=NODE on every node; they show its secret to each other.");
+                    "Add a client with roles=NODE on every node. The nodes authenticate to each other with its secret.");
         }
     }
 }

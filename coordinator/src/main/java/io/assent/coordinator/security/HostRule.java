@@ -63,7 +63,7 @@ sealed interface HostRule {
             return new Range(address.get(), slash < 0 ? longest : prefix(rule.substring(slash + 1), longest));
         }
         if (!rule.matches("[a-z0-9._*-]+")) {
-            throw new IllegalArgumentException("\"" + text + "\" is no host name, pattern, address or CIDR range");
+            throw new IllegalArgumentException("\"" + text + "\" is not a host name, pattern, address or CIDR range");
         }
         if (rule.equals("*")) {
             return new Name(Pattern.compile(".*"));
@@ -92,7 +92,7 @@ sealed interface HostRule {
 
     private static int prefix(String text, int longest) {
         if (!text.matches("[0-9]{1,3}") || Integer.parseInt(text) > longest) {
-            throw new IllegalArgumentException("\"/" + text + "\" is no prefix length between 0 and " + longest);
+            throw new IllegalArgumentException("\"/" + text + "\" is not a prefix length between 0 and " + longest);
         }
         return Integer.parseInt(text);
     }

@@ -103,7 +103,7 @@ final class IssuerKeys implements JWKSetSource<SecurityContext> {
             return url;
         }
         throw new ParseException(
-                "Its metadata has no jwks_uri, or names another issuer than assent.security.jwt.issuer-uri", 0);
+                "Its metadata has no jwks_uri, or names a different issuer than assent.security.jwt.issuer-uri", 0);
     }
 
     private String download(String url) throws IOException {

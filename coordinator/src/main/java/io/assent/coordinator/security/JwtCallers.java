@@ -58,7 +58,7 @@ final class JwtCallers {
         if (issuer == null || audience == null) {
             throw new StartupRefusedException(
                     "assent.security.jwt has no " + (issuer == null ? "issuer-uri." : "audience."),
-                    "Set both: without them, tokens that were given out for other programs would open this one.");
+                    "Set both issuer-uri and audience. Otherwise tokens issued for other applications would be accepted.");
         }
         Tls tls = Tls.of("assent.security.jwt.ssl-bundle", settings.sslBundle(), bundles);
         NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, settings, tls))
@@ -96,8 +96,8 @@ final class JwtCallers {
         try {
             jwt = decoder.decode(token);
         } catch (BadJwtException e) {
-            throw AccessRefusedException.unauthenticated("The JSON Web Token is refused: " + e.getMessage()
-                    + ". Send one that its issuer has just given out.");
+            throw AccessRefusedException.unauthenticated(
+                    "The JSON Web Token was rejected: " + e.getMessage() + ". Obtain a new token from the issuer.");
         } catch (JwtException e) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE,
@@ -108,8 +108,9 @@ final class JwtCallers {
         Object given = claim(jwt.getClaims(), settings.nameClaim());
         String name = given instanceof String text ? text : "";
         if (!NAME.matcher(name).matches()) {
-            throw AccessRefusedException.unauthenticated("The claim " + settings.nameClaim()
-                    + " of the JSON Web Token is missing, or is no name: up to 128 visible ASCII characters.");
+            throw AccessRefusedException.unauthenticated(
+                    "The claim " + settings.nameClaim()
+                            + " of the JSON Web Token is missing or invalid. It must consist of 1 to 128 visible ASCII characters other than quotation marks.");
         }
         return Caller.client(name, roles(jwt), words(claim(jwt.getClaims(), settings.participantsClaim())));
     }

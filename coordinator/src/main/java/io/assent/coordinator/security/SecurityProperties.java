@@ -10,27 +10,29 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.Assert;
 
 /**
- * Who may call this node.
+ * Configuration properties for authentication and authorization.
  *
- * @param secret Shared secret of coordinators, participants and clients, at least 32 characters; they send it as
- *     Authorization: Bearer, and whoever has it may do everything. Take it from the environment (ASSENT_SECURITY_SECRET) or
- *     use secret-file, so that it is not seen on a command line.
- * @param secretFile File that holds the shared secret, which is reloaded when it changes. During a rotation it holds
- *     two values separated by white space: both are accepted, and the first is sent.
- * @param clients Services and people with a secret and rights of their own, each with name, secret or secret-file, roles
- *     (INITIATOR, PARTICIPANT, OPERATOR, VIEWER, NODE) and, for a PARTICIPANT, participants. The same on every node.
- * @param participantSecret Secret sent to participants that do not verify signatures, which have it as their
- *     assent.security.secret. It grants no permissions on the coordinator. Default: the shared secret.
- * @param participantSecretFile File that holds the participant secret, which is reloaded when it changes.
+ * @param secret Secret shared by coordinators, participants and clients, which send it as a bearer token. It grants all
+ *     permissions and must have at least 32 characters. Use the environment (ASSENT_SECURITY_SECRET) or secret-file to
+ *     keep it off the command line.
+ * @param secretFile File that contains the shared secret and is reloaded when it changes. During a rotation it contains
+ *     two values separated by whitespace: both are accepted, and the first is sent.
+ * @param clients Services and people with their own credentials and permissions. Each has a name, a secret, secret-file
+ *     or certificate, roles (INITIATOR, PARTICIPANT, OPERATOR, VIEWER, NODE) and, for a PARTICIPANT, participants. Must
+ *     be the same on every node.
+ * @param participantSecret Secret sent to participants that do not verify signatures, which configure it as their
+ *     assent.security.secret. It grants no permissions on the coordinator. Defaults to the shared secret.
+ * @param participantSecretFile File that contains the participant secret and is reloaded when it changes.
  * @param participantSecretHosts Hosts that receive the participant secret, in the syntax of
- *     assent.delivery.allowed-hosts. Default: all allowed hosts, or none if the secret also opens the coordinator and
- *     callers with limited roles can name endpoints.
+ *     assent.delivery.allowed-hosts. Defaults to all allowed hosts, or to none if the secret also grants access to the
+ *     coordinator and callers with limited roles can name endpoints.
  * @param participantHosts Hosts to which a participant ID is pinned, such as bank-a=*.bank-a.internal, in the syntax of
- *     assent.delivery.allowed-hosts. Other endpoints are rejected for that ID.
- * @param jwt Whose JSON Web Tokens tell who calls, besides the clients.
- * @param twoPerson Whether a second operator must confirm what one says of a branch by hand, within ten minutes.
- * @param open Whether a node without a secret serves callers other than its own machine: on any address, and
- *     with any Host and Origin header.
+ *     assent.delivery.allowed-hosts. Other endpoints are rejected for that ID. Because environment variables lose case
+ *     and punctuation, a pin also applies to IDs that differ only in those, unless they have their own pin.
+ * @param jwt Authentication with JSON Web Tokens, in addition to the configured clients.
+ * @param twoPerson Whether a second operator must confirm the manual resolution of a branch within ten minutes.
+ * @param open Whether a node without a secret serves remote callers: on any address, and with any Host and Origin
+ *     header.
  */
 @ConfigurationProperties("assent.security")
 public record SecurityProperties(
@@ -52,15 +54,15 @@ public record SecurityProperties(
     }
 
     /**
-     * A service or a person.
+     * A service or person that may call the coordinator.
      *
-     * @param name Name in logs and refusals, and of the operator who resolves a branch.
-     * @param secret Its secret; two of them, with a blank or a comma between, while one replaces the other.
-     * @param secretFile File with the same, read again when it changes.
-     * @param certificate Subject of its TLS certificate, such as CN=bank-a,O=Bank: it needs no secret then. The server must
-     *     ask for certificates (server.ssl.client-auth=want), and trust the authority that gives them.
-     * @param roles What it is there for.
-     * @param participants Ids of the participants for which it may speak.
+     * @param name Name of the client. Appears in logs and error responses, and as the operator of a resolved branch.
+     * @param secret Secret of the client. During a rotation, two secrets separated by a space or comma.
+     * @param secretFile File that contains the client's secret and is reloaded when it changes.
+     * @param certificate Subject of the client's TLS certificate, such as CN=bank-a,O=Bank, as an alternative to a
+     *     secret. The server must request client certificates (server.ssl.client-auth=want) and trust their issuer.
+     * @param roles Roles granted to the client.
+     * @param participants IDs of the participants for which the client may act.
      */
     public record Client(
             @Nullable String name,
@@ -75,7 +77,7 @@ public record SecurityProperties(
             participants = List.copyOf(participants);
         }
 
-        /** Never shows the secret. */
+        /** Returns a description that omits the secret. */
         @Override
         public String toString() {
             return "Client[name=" + name + ", secret=hidden, secretFile=" + secretFile + ", certificate=" + certificate
@@ -84,18 +86,22 @@ public record SecurityProperties(
     }
 
     /**
-     * Tokens of an identity provider, sent as Authorization: Bearer.
+     * Authentication with bearer tokens from an identity provider.
      *
-     * @param issuerUri The issuer. Its keys are found by OpenID Connect, unless jwk-set-uri names them.
-     * @param jwkSetUri Where its keys are.
-     * @param audience What a token must name in aud: tokens for other programs are refused.
-     * @param nameClaim Claim with the name of the service or the person.
-     * @param roles Role for each value of roles-claim, such as assent-admins=OPERATOR. Default: the values are names of roles.
-     * @param rolesClaim Claim with its roles, a list or words with blanks between; a path has dots, as realm_access.roles.
-     * @param participantsClaim Claim with the ids of the participants for which a PARTICIPANT may speak.
-     * @param keyRefresh How long the issuer's keys are cached before they are fetched again, at least 1s.
+     * @param issuerUri URI of the token issuer. Its keys are located by OpenID Connect discovery unless jwk-set-uri is
+     *     set.
+     * @param jwkSetUri URI of the issuer's JSON Web Key Set.
+     * @param audience Value that a token's aud claim must contain. Tokens for other applications are rejected.
+     * @param nameClaim Claim that contains the name of the service or person.
+     * @param roles Mapping from values of the roles claim to roles, such as assent-admins=OPERATOR. By default, the
+     *     values must be role names.
+     * @param rolesClaim Claim that contains the roles, as a list or a space-separated string. Use dots for a nested
+     *     claim, such as realm_access.roles.
+     * @param participantsClaim Claim that contains the IDs of the participants for which a PARTICIPANT may act.
+     * @param keyRefresh How long the issuer's keys are cached before they are fetched again. Must be at least 1s.
      * @param outageTolerance How long cached keys remain in use while the issuer is unavailable.
-     * @param sslBundle SSL bundle for connections to the issuer. Default: the authorities that the JVM trusts.
+     * @param sslBundle Name of the SSL bundle for connections to the issuer. Defaults to the certificate authorities
+     *     that the JDK trusts.
      */
     public record Jwt(
             @Nullable String issuerUri,
@@ -116,7 +122,7 @@ public record SecurityProperties(
         }
     }
 
-    /** Never shows a secret. */
+    /** Returns a description that omits all secrets. */
     @Override
     public String toString() {
         return "SecurityProperties[secret=hidden, secretFile=" + secretFile + ", clients=" + clients

@@ -40,7 +40,7 @@ public final class SigningKey {
                     MessageDigest.getInstance("SHA-256").digest(pair.getPublic().getEncoded());
             this.id = HexFormat.of().formatHex(digest, 0, ID_BYTES);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform from 15 on has it", e);
+            throw new IllegalStateException("A required signature or digest algorithm is not available in this JVM", e);
         }
     }
 

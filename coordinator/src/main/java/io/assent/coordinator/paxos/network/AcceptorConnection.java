@@ -56,7 +56,7 @@ final class AcceptorConnection {
         if (!queue.offer(path, call, AcceptorJson.LENIENT.writeValueAsBytes(call.json()).length + 1)) {
             call.reply()
                     .completeExceptionally(
-                            new RejectedExecutionException("Too many requests wait for acceptor " + to.id()));
+                            new RejectedExecutionException("Too many requests are queued for acceptor " + to.id()));
         }
         return call.reply();
     }
@@ -84,7 +84,7 @@ final class AcceptorConnection {
         List<JsonNode> replies =
                 AcceptorJson.LENIENT.readValue(body, Replies.class).replies();
         if (replies == null || replies.size() != calls.size()) {
-            throw new IllegalArgumentException("There is not one reply for each request");
+            throw new IllegalArgumentException("The response does not contain one reply per request");
         }
         for (int i = 0; i < calls.size(); i++) {
             Call call = calls.get(i);

@@ -108,10 +108,10 @@ final class AcceptorController {
         TransactionId id = TransactionId.parse(transaction);
         if (!id.protocol().asksAcceptors()) {
             throw RefusedRequestException.ofField(
-                    field + ".transaction", "is of a transaction that runs " + id.protocol() + " and has no acceptors");
+                    field + ".transaction", "identifies a " + id.protocol() + " transaction, which has no acceptors");
         }
         if (isForged(id)) {
-            throw RefusedRequestException.ofId("No coordinator of this cluster issued the id of " + field);
+            throw RefusedRequestException.ofId("No coordinator of this cluster issued the transaction ID in " + field);
         }
         Registered registered;
         try {
@@ -140,7 +140,7 @@ final class AcceptorController {
         } else if (reply instanceof AcceptorReply.Rejected rejected
                 && rejected.reason() == AcceptorReply.Reason.CONTRADICTION) {
             LOG.error(
-                    "A participant votes for another list of participants than acceptor {} holds: transaction={}",
+                    "A vote has a different participant list than acceptor {} has recorded: transaction={}",
                     addressed,
                     rejected.transaction());
         }
@@ -200,7 +200,7 @@ final class AcceptorController {
         Integer group = calls.group();
         OwnAcceptor acceptor = group == null ? null : own.of(group);
         if (acceptor == null) {
-            throw RefusedRequestException.ofField("group", "must be a group of which this node holds a replica");
+            throw RefusedRequestException.ofField("group", "must be a group that this node hosts");
         }
         String path = String.valueOf(request.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE));
         List<CompletableFuture<AcceptorReply>> asked = read(path, calls).stream()
@@ -242,7 +242,7 @@ final class AcceptorController {
         try {
             return AcceptorId.of(acceptor, incarnation);
         } catch (IllegalArgumentException e) {
-            throw RefusedRequestException.ofField("incarnation", "must be 16 hexadecimal digits, not all of them 0");
+            throw RefusedRequestException.ofField("incarnation", "must be 16 hexadecimal digits and not zero");
         }
     }
 
@@ -256,7 +256,7 @@ final class AcceptorController {
         if (items.size() > MOST_IN_REQUEST) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The request carries " + items.size() + " " + name + ", and may carry " + MOST_IN_REQUEST
+                    "The request contains " + items.size() + " " + name + ", but the limit is " + MOST_IN_REQUEST
                             + ". Send them in several requests.");
         }
         List<T> read = new ArrayList<>(items.size());
@@ -267,7 +267,8 @@ final class AcceptorController {
             } catch (MalformedTransactionIdException e) {
                 throw RefusedRequestException.ofId(e.getMessage());
             } catch (IllegalArgumentException | JacksonException e) {
-                throw RefusedRequestException.ofField(field, "cannot be asked of an acceptor (" + e.getMessage() + ")");
+                throw RefusedRequestException.ofField(
+                        field, "is not a valid acceptor request (" + e.getMessage() + ")");
             }
         }
         return read;
@@ -288,12 +289,12 @@ final class AcceptorController {
             String what = switch (e.getCause()) {
                 case RejectedExecutionException cause -> cause.getMessage();
                 case OwnAcceptor.NotOpenException cause -> cause.getMessage();
-                case TimeoutException cause -> "The acceptor's disk did not answer in time";
-                case null, default -> "The acceptor has stopped, and its node ends";
+                case TimeoutException cause -> "The acceptor's disk write timed out";
+                case null, default -> "The acceptor has stopped and its node is shutting down";
             };
             throw RefusedRequestException.of(
                     overloaded ? ProblemType.OVERLOADED : ProblemType.NOT_READY,
-                    what + ". Repeat the same request after Retry-After, or ask the other acceptors.");
+                    what + ". Retry the same request after the Retry-After delay, or send it to the other acceptors.");
         }
     }
 }

@@ -97,7 +97,9 @@ final class AcceptorJson {
             case Phase2a r -> ACCEPTANCES;
             case Seal r -> SEALS;
             case ListUnlearned r -> UNLEARNED;
-            default -> throw new IllegalArgumentException("Only its own replica asks an acceptor for " + request);
+            default ->
+                throw new IllegalArgumentException(
+                        "Only the local replica may send an acceptor the request " + request);
         };
     }
 
@@ -118,7 +120,9 @@ final class AcceptorJson {
                         .put("sequence", r.horizon().sequence())
                         .put("leaderTerm", r.leaderTerm());
             case ListUnlearned r -> json("after", r.after(), "limit", r.limit());
-            default -> throw new IllegalArgumentException("Only its own replica asks an acceptor for " + request);
+            default ->
+                throw new IllegalArgumentException(
+                        "Only the local replica may send an acceptor the request " + request);
         };
     }
 
@@ -154,7 +158,7 @@ final class AcceptorJson {
                         .valueStream()
                         .allMatch(address -> ADDRESS.containsAll(address.propertyNames()));
         if (!known) {
-            throw new IllegalArgumentException("it has a field that is not known");
+            throw new IllegalArgumentException("it has an unknown field");
         }
         return request;
     }
@@ -175,7 +179,7 @@ final class AcceptorJson {
             case AcceptorReply.Sealed r -> json("type", "SEALED", "held", r.held());
             case AcceptorReply.SealRefused r -> json("type", "SEAL_REFUSED", "promised", r.promised());
             case AcceptorReply.Unlearned r -> json("type", "UNLEARNED", "held", r.held());
-            default -> throw new IllegalArgumentException("Only its own replica is answered " + reply);
+            default -> throw new IllegalArgumentException("Only the local replica may receive the reply " + reply);
         };
     }
 
@@ -206,7 +210,7 @@ final class AcceptorJson {
             case Seal r when type.equals("SEAL_REFUSED") -> new AcceptorReply.SealRefused(r, ballot(json, "promised"));
             case ListUnlearned r
             when type.equals("UNLEARNED") -> new AcceptorReply.Unlearned(texts(json, "held", TransactionId::parse));
-            default -> throw new IllegalArgumentException(type + " is no answer to " + asked);
+            default -> throw new IllegalArgumentException(type + " is not a valid reply to " + asked);
         };
     }
 
@@ -269,23 +273,23 @@ final class AcceptorJson {
      */
     static Registered participants(@Nullable List<ParticipantAddress> addresses) {
         if (addresses == null || addresses.isEmpty() || addresses.size() > MOST_PARTICIPANTS) {
-            throw new IllegalArgumentException("must name 1 to " + MOST_PARTICIPANTS + " participants");
+            throw new IllegalArgumentException("must list between 1 and " + MOST_PARTICIPANTS + " participants");
         }
         List<Address> read = new ArrayList<>(addresses.size());
         for (@Nullable ParticipantAddress address : addresses) {
             String participant = address == null ? null : address.participant();
             String endpoint = address == null ? null : address.endpoint();
             if (participant == null || !Member.isParticipantId(participant)) {
-                throw new IllegalArgumentException("must name each participant by its id");
+                throw new IllegalArgumentException("must contain a valid ID for each participant");
             }
             if (endpoint == null || endpoint.length() > LONGEST_ENDPOINT) {
-                throw new IllegalArgumentException("must give the endpoint of " + participant + ", in at most "
+                throw new IllegalArgumentException("must contain an endpoint for " + participant + " of at most "
                         + LONGEST_ENDPOINT + " characters");
             }
             read.add(new Address(participant, endpoint));
         }
         if (read.stream().map(Address::participant).distinct().count() != read.size()) {
-            throw new IllegalArgumentException("must name each participant once");
+            throw new IllegalArgumentException("must list each participant only once");
         }
         return new Registered(read);
     }
@@ -322,6 +326,6 @@ final class AcceptorJson {
     }
 
     private static String text(JsonNode json) {
-        return json.stringValueOpt().orElseThrow(() -> new IllegalArgumentException(json + " is no text"));
+        return json.stringValueOpt().orElseThrow(() -> new IllegalArgumentException(json + " is not a string"));
     }
 }

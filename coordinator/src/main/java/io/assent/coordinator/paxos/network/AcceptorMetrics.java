@@ -27,7 +27,7 @@ final class AcceptorMetrics {
     /** Registers the gauge for the number of transactions that an acceptor holds. */
     void show(int group, AcceptorStore store) {
         Gauge.builder("assent.acceptor.transactions", store, AcceptorStore::transactions)
-                .description("Transactions of which this node's acceptor holds votes or promises")
+                .description("Transactions for which this node's acceptor holds votes or promises")
                 .tag("group", Integer.toString(group))
                 .strongReference(true)
                 .register(meters);
@@ -42,7 +42,7 @@ final class AcceptorMetrics {
 
     private Counter counter(List<String> kindAndResult) {
         return Counter.builder("assent.acceptor.requests")
-                .description("What this node's acceptors were asked, and how it ended")
+                .description("Requests to this node's acceptors, by kind and result")
                 .tag("kind", kindAndResult.getFirst())
                 .tag("result", kindAndResult.getLast())
                 .register(meters);

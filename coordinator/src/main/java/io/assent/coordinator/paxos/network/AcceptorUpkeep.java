@@ -68,7 +68,7 @@ final class AcceptorUpkeep {
             learn(acceptor, state);
             forget(acceptor, state, horizon);
         } catch (CompletionException e) {
-            LOG.debug("group={} could not be told what the log has learned; the next round will", acceptor.group(), e);
+            LOG.debug("Failed to pass outcomes to the acceptor, will retry: group={}", acceptor.group(), e);
         }
     }
 

@@ -71,7 +71,7 @@ public final class NodeClient implements DisposableBean {
         return send(url, IDENTITY, HttpRequest.newBuilder())
                 .thenApply(body -> Optional.of(AcceptorJson.LENIENT.readValue(body, IdentityForm.class)))
                 .exceptionally(failure -> {
-                    LOG.debug("A node did not say who its acceptors are: url={}", url, failure);
+                    LOG.debug("Failed to query a node's acceptor identity: url={}", url, failure);
                     return Optional.empty();
                 });
     }
@@ -108,7 +108,7 @@ public final class NodeClient implements DisposableBean {
                     })
                     .thenCompose(NodeClient::bodyOf);
         } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(new IOException("No URL that can be called: " + url, e));
+            return CompletableFuture.failedFuture(new IOException("Invalid node URL: " + url, e));
         }
     }
 
@@ -116,7 +116,7 @@ public final class NodeClient implements DisposableBean {
         int status = response.statusCode();
         return status == OK || status == NO_CONTENT
                 ? CompletableFuture.completedFuture(response.body())
-                : CompletableFuture.failedFuture(new IOException(response.uri() + " answered " + status));
+                : CompletableFuture.failedFuture(new IOException(response.uri() + " returned HTTP " + status));
     }
 
     @Override

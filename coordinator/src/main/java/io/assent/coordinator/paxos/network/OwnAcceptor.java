@@ -134,7 +134,7 @@ final class OwnAcceptor {
             AcceptorStore opened = AcceptorStore.open(settings, known, end::because);
             store = opened;
             metrics.show(group(), opened);
-            LOG.info("group={} has its acceptor here: {}", group(), opened.self());
+            LOG.info("Opened the acceptor: group={} acceptor={}", group(), opened.self());
         } catch (StartupRefusedException e) {
             if (needed) {
                 throw e;
@@ -142,7 +142,7 @@ final class OwnAcceptor {
             if (!complained) {
                 complained = true;
                 LOG.error(
-                        "group={} has no acceptor on this node and can run no PAXOS_COMMIT: {} {}",
+                        "Failed to open the acceptor, so PAXOS_COMMIT is unavailable for group={}: {} {}",
                         group(),
                         e.getMessage(),
                         e.action());

@@ -122,7 +122,7 @@ public final class AcceptorStore implements AutoCloseable {
             directory.close();
             throw new StartupRefusedException(
                     "The acceptor's directory " + settings.directory() + " cannot be used: " + e.getMessage() + ".",
-                    "Make room on its disk.",
+                    "Free space on its disk.",
                     e);
         } catch (RuntimeException e) {
             directory.close();
@@ -135,8 +135,8 @@ public final class AcceptorStore implements AutoCloseable {
     private static void checkRoom(AcceptorStoreSettings settings, StorageFiles files) throws IOException {
         long free = files.free(settings.directory());
         if (free < settings.leastFreeBytes()) {
-            throw new IOException("only " + free + " bytes are free there, and at least " + settings.leastFreeBytes()
-                    + " are needed");
+            throw new IOException(
+                    "only " + free + " bytes are free, but at least " + settings.leastFreeBytes() + " are needed");
         }
     }
 
@@ -179,8 +179,8 @@ public final class AcceptorStore implements AutoCloseable {
         if (closing) {
             future.completeExceptionally(closed());
         } else if (!waiting.offer(new Waiting(addressed, request, future))) {
-            future.completeExceptionally(
-                    new RejectedExecutionException(settings.mostWaiting() + " requests wait for the acceptor already"));
+            future.completeExceptionally(new RejectedExecutionException(
+                    "The acceptor's queue is full (" + settings.mostWaiting() + " requests)"));
         }
         refuseWaiting();
         return future;
@@ -314,9 +314,9 @@ public final class AcceptorStore implements AutoCloseable {
     }
 
     private void fail(List<Waiting> turn, Throwable cause) {
-        String reason = "The acceptor of group " + settings.group() + " stopped: its records in "
-                + settings.directory() + " cannot be kept (" + cause + "). What was not answered may or may not be on"
-                + " the disk; free or repair it, then start the node again.";
+        String reason = "The acceptor of group " + settings.group() + " stopped because its records in "
+                + settings.directory() + " cannot be persisted (" + cause
+                + "). Requests without a response may or may not be on disk. Free space on the disk or repair it, then restart the node.";
         AcceptorFailedException failed = new AcceptorFailedException(reason, cause);
         stopped = failed;
         LOG.error(reason, cause);
@@ -346,7 +346,7 @@ public final class AcceptorStore implements AutoCloseable {
         try {
             log.close();
         } catch (IOException e) {
-            LOG.warn("The acceptor's log of group {} did not close well", settings.group(), e);
+            LOG.warn("Failed to close the acceptor's log: group={}", settings.group(), e);
         } finally {
             directory.close();
         }

@@ -19,7 +19,7 @@ public record AcceptorStoreSettings(
 
     public AcceptorStoreSettings {
         if (segmentBytes < 1 || mostWaiting < 1 || leastFreeBytes < 0) {
-            throw new IllegalArgumentException("The limits of an acceptor's storage are positive: " + segmentBytes
+            throw new IllegalArgumentException("The limits of an acceptor's storage must be positive: " + segmentBytes
                     + ", " + mostWaiting + ", " + leastFreeBytes);
         }
     }

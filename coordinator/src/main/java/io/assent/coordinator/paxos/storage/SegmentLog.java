@@ -70,14 +70,14 @@ final class SegmentLog implements AutoCloseable {
             }
             Frames.Scan scan = frames.scan(bytes, sequence + 1);
             if (number > 1 && scan.payloads().isEmpty()) {
-                throw damaged(number, 0, "where it has had a record since it was begun");
+                throw damaged(number, 0, "where the segment's first record must be");
             }
             for (byte[] payload : scan.payloads()) {
                 sequence++;
                 apply(number, payload, to);
             }
             if (scan.end() < bytes.length && (number < directory.newest() || scan.goodFollows())) {
-                throw damaged(number, scan.end(), "and good records follow");
+                throw damaged(number, scan.end(), "and valid records follow");
             }
             size = scan.end();
         }
@@ -85,7 +85,8 @@ final class SegmentLog implements AutoCloseable {
             throw damaged(
                     directory.newest(),
                     size,
-                    "and it ends at frame " + sequence + ", while frame " + watermark.sequence() + " was answered for");
+                    "and the log ends at frame " + sequence + " although frame " + watermark.sequence()
+                            + " was acknowledged");
         }
         FileChannel newest = files.open(directory.segment(directory.newest()), StandardOpenOption.WRITE);
         channel = newest;
@@ -100,8 +101,8 @@ final class SegmentLog implements AutoCloseable {
             AcceptorRecordCodec.decode(payload).forEach(record -> to.accept(number, record));
         } catch (RuntimeException e) {
             throw new StartupRefusedException(
-                    "A record in " + directory.segment(number) + " cannot be taken: " + e.getMessage() + ".",
-                    "If a newer version wrote it, run that one. Do not change the file.",
+                    "A record in " + directory.segment(number) + " cannot be applied: " + e.getMessage() + ".",
+                    "If a newer version wrote it, run that version. Do not change the file.",
                     e);
         }
     }
@@ -114,10 +115,8 @@ final class SegmentLog implements AutoCloseable {
         Path segment = directory.segment(number);
         return new StartupRefusedException(
                 "The acceptor's records in " + segment + " are damaged at byte " + at + ", " + why
-                        + ": this is not a write that was cut short, promises may be lost.",
-                "Do not change the file. Restore the disk if that can be done without going back in time; else leave"
-                        + " this replica stopped, let the others go on, move all that is left out of the data directory,"
-                        + " and start the node with assent.cluster.join: it comes back as a new replica.");
+                        + ". This is not an interrupted write, so promises may have been lost.",
+                "Do not change the file. Repair the disk if that is possible without reverting to an earlier state. Otherwise keep the other nodes running, move the remaining files out of the data directory, and start this node with assent.cluster.join to add it as a new replica.");
     }
 
     /** Appends records to the newest segment as one frame and syncs them to disk. */
@@ -165,7 +164,7 @@ final class SegmentLog implements AutoCloseable {
         Frames.Scan scan = frames.scan(bytes, sequenceOfFirst(bytes));
         if (scan.end() < bytes.length) {
             throw new IOException("The segment " + directory.segment(directory.oldest()) + " is damaged at byte "
-                    + scan.end() + " since it was read last");
+                    + scan.end() + ", although it was intact when last read");
         }
         return scan.payloads().stream()
                 .flatMap(payload -> AcceptorRecordCodec.decode(payload).stream())

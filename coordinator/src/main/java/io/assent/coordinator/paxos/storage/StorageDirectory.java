@@ -26,8 +26,7 @@ final class StorageDirectory implements AutoCloseable {
 
     private static final String FILE = "acceptor";
     private static final String JOIN_ANEW =
-            "If a volume is not mounted, mount it. If the data are lost, do not start this"
-                    + " replica under its old id: what it has promised is not known any more. "
+            "If a volume is not mounted, mount it. If the data is lost, do not start this replica under its old ID, because its promises are no longer known. "
                     + StartupRefusedException.JOIN_ANEW;
 
     private final Path root;
@@ -90,10 +89,10 @@ final class StorageDirectory implements AutoCloseable {
         String group = content.getProperty("group", "");
         if (!self.replica().equals(settings.replica()) || !group.equals(Integer.toString(settings.group()))) {
             throw new StartupRefusedException(
-                    "The acceptor's data in " + settings.directory() + " belong to replica \"" + self.replica()
-                            + "\" of group " + group + ", and this is replica \"" + settings.replica()
+                    "The acceptor's data in " + settings.directory() + " belongs to replica \"" + self.replica()
+                            + "\" of group " + group + ", but this is replica \"" + settings.replica()
                             + "\" of group " + settings.group() + ".",
-                    "Give each replica the directory that it was created with.");
+                    "Start each replica with its original directory.");
         }
         directory.check(known);
         return directory;
@@ -109,15 +108,15 @@ final class StorageDirectory implements AutoCloseable {
         Path root = settings.directory();
         if (known != null) {
             throw new StartupRefusedException(
-                    "The group knows this replica as acceptor " + known + ", and there are no data of it in " + root
-                            + ".",
+                    "The group has recorded this replica as acceptor " + known + ", but its data is missing from "
+                            + root + ".",
                     JOIN_ANEW);
         }
         for (Path segment : numbered(root).values()) {
             if (Files.size(segment) > 0) {
                 throw new StartupRefusedException(
-                        "The file " + root.resolve(FILE) + ", which says whose data " + segment + " and others are,"
-                                + " is gone.",
+                        "The file " + root.resolve(FILE) + ", which identifies the owner of " + segment
+                                + " and the other segments, is missing.",
                         JOIN_ANEW);
             }
         }
@@ -143,8 +142,8 @@ final class StorageDirectory implements AutoCloseable {
     void check(@Nullable AcceptorId known) {
         if (known != null && !known.equals(self)) {
             throw new StartupRefusedException(
-                    "The group knows this replica as acceptor " + known + ", and the data in " + root + " are of "
-                            + self + ".",
+                    "The group has recorded this replica as acceptor " + known + ", but the data in " + root
+                            + " belongs to " + self + ".",
                     JOIN_ANEW);
         }
     }
@@ -155,13 +154,13 @@ final class StorageDirectory implements AutoCloseable {
         for (int number = oldest; number <= newest; number++) {
             if (!present.containsKey(number)) {
                 throw new StartupRefusedException(
-                        "The segment " + segment(number) + " of the acceptor is gone.", JOIN_ANEW);
+                        "The acceptor's segment " + segment(number) + " is missing.", JOIN_ANEW);
             }
         }
         if (!present.isEmpty() && present.lastKey() > newest + 1) {
             throw new StartupRefusedException(
-                    "The acceptor's directory " + root + " holds " + present.get(present.lastKey())
-                            + ", and its newest segment should be " + newest + ": the file " + root.resolve(FILE)
+                    "The acceptor's directory " + root + " contains " + present.get(present.lastKey())
+                            + ", but its newest segment should be " + newest + ". The file " + root.resolve(FILE)
                             + " is older than the segments.",
                     JOIN_ANEW);
         }
@@ -211,7 +210,7 @@ final class StorageDirectory implements AutoCloseable {
     void set(int newOldest, int newNewest) throws IOException {
         DurableFiles.write(
                 root.resolve(FILE),
-                "# The records of an acceptor; see the node's log before you change or delete anything.\nformat=1\nreplica="
+                "# Identifies an acceptor's data. Check the node's log before you change or delete anything.\nformat=1\nreplica="
                         + self.replica() + "\ngroup=" + group + "\nincarnation=" + self.incarnationText() + "\noldest="
                         + newOldest + "\nnewest=" + newNewest + "\n");
         oldest = newOldest;

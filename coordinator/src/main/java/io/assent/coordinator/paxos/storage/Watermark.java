@@ -54,7 +54,7 @@ final class Watermark implements AutoCloseable {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         long sequence = Math.max(read(bytes, 0), read(bytes, PLACE));
         if (sequence < 0) {
-            throw new IOException("Neither place of " + file + " can be read");
+            throw new IOException("Both slots of " + file + " are damaged");
         }
         return new Watermark(files.open(file, StandardOpenOption.WRITE), sequence);
     }
