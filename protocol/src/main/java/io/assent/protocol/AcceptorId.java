@@ -15,7 +15,8 @@ public record AcceptorId(String replica, long incarnation) implements Comparable
 
     public AcceptorId {
         if (replica.isEmpty() || incarnation == 0) {
-            throw new IllegalArgumentException("An acceptor has a replica's id and the incarnation of its storage");
+            throw new IllegalArgumentException(
+                    "An acceptor id requires a non-empty replica id and a non-zero storage incarnation");
         }
     }
 
@@ -26,7 +27,7 @@ public record AcceptorId(String replica, long incarnation) implements Comparable
      */
     public static AcceptorId of(String replica, String incarnationText) {
         if (incarnationText.length() != 2 * Long.BYTES) {
-            throw new IllegalArgumentException("The incarnation of a storage is 16 hexadecimal digits");
+            throw new IllegalArgumentException("A storage incarnation must be 16 hexadecimal digits");
         }
         return new AcceptorId(replica, HexFormat.fromHexDigitsToLong(incarnationText));
     }

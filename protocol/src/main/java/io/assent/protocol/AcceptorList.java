@@ -31,7 +31,7 @@ public record AcceptorList(List<Entry> acceptors) {
                 acceptors.stream().map(entry -> entry.id().replica()).distinct().count();
         if (acceptors.isEmpty() || acceptors.size() > MOST || replicas != acceptors.size()) {
             throw new IllegalArgumentException(
-                    "1 to " + MOST + " acceptors, each of another replica, are a list: " + acceptors);
+                    "An acceptor list must contain 1 to " + MOST + " acceptors of distinct replicas: " + acceptors);
         }
     }
 

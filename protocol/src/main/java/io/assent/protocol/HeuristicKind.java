@@ -33,7 +33,7 @@ public enum HeuristicKind {
             case 1 -> ROLLBACK;
             case 2 -> MIXED;
             case 3 -> HAZARD;
-            default -> throw new IllegalArgumentException("No heuristic kind has the code " + code);
+            default -> throw new IllegalArgumentException("Unknown heuristic kind code: " + code);
         };
     }
 }

@@ -28,7 +28,8 @@ public final class IncarnationKey {
      */
     public IncarnationKey(byte[] bytes) {
         if (bytes.length != LENGTH) {
-            throw new IllegalArgumentException("An incarnation key has " + LENGTH + " bytes, not " + bytes.length);
+            throw new IllegalArgumentException(
+                    "An incarnation key must have " + LENGTH + " bytes, but has " + bytes.length);
         }
         this.bytes = bytes.clone();
         this.secret = new SecretKeySpec(this.bytes, ALGORITHM);
@@ -50,7 +51,7 @@ public final class IncarnationKey {
             byte[] code = mac.doFinal();
             return (code[0] & 0xff) << 24 | (code[1] & 0xff) << 16 | (code[2] & 0xff) << 8 | (code[3] & 0xff);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Every Java platform provides " + ALGORITHM, e);
+            throw new IllegalStateException("Failed to compute a MAC with " + ALGORITHM, e);
         }
     }
 

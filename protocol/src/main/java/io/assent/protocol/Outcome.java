@@ -25,7 +25,7 @@ public enum Outcome {
         return switch (code) {
             case 1 -> COMMITTED;
             case 2 -> ABORTED;
-            default -> throw new IllegalArgumentException("No outcome has the code " + code);
+            default -> throw new IllegalArgumentException("Unknown outcome code: " + code);
         };
     }
 }

@@ -64,7 +64,7 @@ public enum Protocol {
             case 0 -> TWO_PHASE;
             case 1 -> THREE_PHASE;
             case 2 -> PAXOS_COMMIT;
-            default -> throw new IllegalArgumentException("No commit protocol has the code " + code);
+            default -> throw new IllegalArgumentException("Unknown commit protocol code: " + code);
         };
     }
 }

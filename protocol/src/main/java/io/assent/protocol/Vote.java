@@ -30,7 +30,7 @@ public enum Vote {
             case 0 -> YES;
             case 1 -> NO;
             case 2 -> READ_ONLY;
-            default -> throw new IllegalArgumentException("No vote has the code " + code);
+            default -> throw new IllegalArgumentException("Unknown vote code: " + code);
         };
     }
 }

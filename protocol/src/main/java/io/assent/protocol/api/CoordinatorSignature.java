@@ -44,7 +44,7 @@ public record CoordinatorSignature(String keyId, long until, String value) {
             return new CoordinatorSignature(
                     keyId, until, Base64.getUrlEncoder().withoutPadding().encodeToString(signature.sign()));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Every Java platform from 15 on supports " + ALGORITHM, e);
+            throw new IllegalStateException("Failed to create a signature with " + ALGORITHM, e);
         }
     }
 

@@ -20,8 +20,8 @@ public final class HostNames {
         return host.indexOf('_') < 0
                 ? Optional.empty()
                 : Optional.of("names the host " + host.substring(0, Math.min(SHOWN, host.length()))
-                        + ", and the host of a URL may have no underscore: give it a name with dashes (with containers a"
-                        + " network alias or another service name), or use its address");
+                        + ", but a host name in a URL must not contain an underscore. Use a name with hyphens (for a"
+                        + " container, a network alias or another service name) or an IP address");
     }
 
     private static String host(String address) {

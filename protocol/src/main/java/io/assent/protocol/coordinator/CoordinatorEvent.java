@@ -91,7 +91,9 @@ public sealed interface CoordinatorEvent {
             return AbortReason.ofBranch(
                     AbortReason.Code.UNREACHABLE,
                     named,
-                    obstacle == null ? "no vote in time" : "no vote in time. " + obstacle);
+                    obstacle == null
+                            ? "No vote arrived before the deadline"
+                            : "No vote arrived before the deadline. " + obstacle);
         }
     }
 

@@ -85,7 +85,7 @@ public record ReplyForm(
 
     private static String required(@Nullable String field) {
         if (field == null) {
-            throw new IllegalArgumentException("The reply lacks the field that its type needs");
+            throw new IllegalArgumentException("The reply is missing a field that its type requires");
         }
         return field;
     }

@@ -6,25 +6,25 @@ import org.jspecify.annotations.Nullable;
 /** Human-readable explanations of why a branch cannot commit, for abort reasons and participant logs. */
 final class AbortTexts {
 
-    static final String ABORT_WAS_TOLD = "the coordinator told it to abort";
-    static final String PEER_ABORTED = "a peer of the transaction is aborted";
-    static final String FENCED = "the coordinator or a peer asked for its state and fenced it";
-    static final String TIME_IS_UP = "the time of the transaction was up before its vote";
-    static final String BELOW_HORIZON = "the transaction is at or below a horizon";
-    static final String GIVEN_UP = "its instance gave unprepared work up, to shut down";
-    static final String CALL_RAN = "a business call still ran in it when its vote was asked for";
-    static final String WORK_FAILED = "the work of a call failed";
-    static final String COULD_NOT_GO_ON = "a call could not go on working in it";
-    static final String NOT_PREPARED = "the resource could not prepare it";
-    static final String NOT_COMMITTED = "the resource did not commit it in one phase";
-    static final String READ_ONLY_ONE_PHASE = "work declared read-only cannot prove that it committed in one phase";
-    static final String NO_LIVE_BRANCH =
-            "no live branch is here: it never worked here, its instance has lost unprepared"
-                    + " work by a restart, or it has left with READ_ONLY";
+    static final String ABORT_WAS_TOLD = "the coordinator aborted the transaction";
+    static final String PEER_ABORTED = "another participant reported that the transaction aborted";
+    static final String FENCED = "a state inquiry from the coordinator or a peer fenced it before it voted";
+    static final String TIME_IS_UP = "the transaction timed out before the branch voted";
+    static final String BELOW_HORIZON = "the transaction is at or below the retention horizon";
+    static final String GIVEN_UP = "the participant instance discarded its unprepared work during shutdown";
+    static final String CALL_RAN = "a business call was still running when the vote was requested";
+    static final String WORK_FAILED = "a business call failed";
+    static final String COULD_NOT_GO_ON = "a business call could not continue its work in the branch";
+    static final String NOT_PREPARED = "the resource failed to prepare it";
+    static final String NOT_COMMITTED = "the resource failed to commit it in one phase";
+    static final String READ_ONLY_ONE_PHASE =
+            "read-only work leaves no commit record, so it cannot use one-phase commit";
+    static final String NO_LIVE_BRANCH = "this instance has no active branch for the transaction (it received no work,"
+            + " lost unprepared work in a restart, or already voted READ_ONLY)";
 
-    private static final String TOMBSTONE = "its tombstone stands, written earlier or by another instance";
+    private static final String TOMBSTONE = "an earlier attempt or another instance already recorded its abort";
     private static final String NOT_KNOWN =
-            "it was prepared before a restart, and which calls worked in it is not known any more";
+            "it was prepared before a restart, so its token and call count are no longer known";
 
     private AbortTexts() {}
 
@@ -35,12 +35,13 @@ final class AbortTexts {
 
     /** Returns the explanation for a NO or ABORTED reply from a branch that was rolled back. */
     static String rolledBack(@Nullable String why) {
-        return "The branch is rolled back: " + (why == null ? TOMBSTONE : why);
+        return "The branch was rolled back: " + (why == null ? TOMBSTONE : why);
     }
 
     /** Returns the explanation for a NO vote from a branch that remains prepared. */
     static String staysPrepared(@Nullable Work work, @Nullable String token, @Nullable Integer calls) {
-        return "The branch stays prepared, but not for the calls that were answered: " + otherWork(work, token, calls);
+        return "The branch remains prepared, but does not match the calls that the initiator made: "
+                + otherWork(work, token, calls);
     }
 
     /** Describes how the branch's work differs from the token and call count in a message (rule L8). */
@@ -49,12 +50,12 @@ final class AbortTexts {
             return NOT_KNOWN;
         }
         if (work.token() != null && token == null) {
-            return "the message names no token, and the branch has one";
+            return "the branch has a token, but the message has none";
         }
         if (!Objects.equals(work.token(), token)) {
-            return "the message names another token: an earlier branch, with unprepared work, was lost";
+            return "the message has a different token, so an earlier branch with unprepared work was lost";
         }
-        return work.calls() + " calls have worked in it, and the "
-                + (calls == null ? "message names no number of answers" : "initiator saw the answers of " + calls);
+        return "its call count is " + work.calls() + ", but the "
+                + (calls == null ? "message has no call count" : "initiator's response count is " + calls);
     }
 }

@@ -71,7 +71,8 @@ final class ParticipantRole {
     private PendingOperation operationAt(Stage... stages) {
         PendingOperation operation = branch.operation();
         if (operation == null || !List.of(stages).contains(operation.stage())) {
-            throw new IllegalStateException("Nothing is " + List.of(stages) + " in " + branch);
+            throw new IllegalStateException(
+                    "Expected a pending operation in one of the stages " + List.of(stages) + ": " + branch);
         }
         return operation;
     }
@@ -221,7 +222,7 @@ final class ParticipantRole {
     private BranchStep unitEnded(BranchEvent.UnitEnded report) {
         Work work = branch.work();
         if (work == null || !work.running()) {
-            throw new IllegalStateException("No unit of work runs in " + branch);
+            throw new IllegalStateException("No unit of work is running in " + branch);
         }
         PendingOperation waiting = branch.operation();
         String obstacle = obstacleTo(report);

@@ -44,7 +44,7 @@ final class WorkEvents {
 
     private BranchStep workOn(Work work, BranchEvent.WorkRequested request) {
         if (work.running()) {
-            throw new IllegalStateException("A unit of work still runs in " + branch);
+            throw new IllegalStateException("A unit of work is still running in " + branch);
         }
         if (request.token() != null && !request.token().equals(work.token())) {
             return refuse(Refusal.BRANCH_LOST);

@@ -49,15 +49,15 @@ public final class AcceptorRecordCodec {
             int format = in.readUnsignedByte();
             if (format != FORMAT) {
                 throw new IllegalArgumentException("The acceptor's records have format " + format
-                        + ", this version reads " + FORMAT + ": run a newer version");
+                        + ", but this version reads only format " + FORMAT + ": run a newer version");
             }
             List<AcceptorRecord> batch = RecordFields.readAll(in, AcceptorRecordCodec::read);
             if (in.read() >= 0) {
-                throw new IllegalArgumentException("A batch of acceptor records has more bytes than records");
+                throw new IllegalArgumentException("A batch of acceptor records has trailing bytes");
             }
             return batch;
         } catch (IOException e) {
-            throw new UncheckedIOException("A batch of acceptor records is cut short", e);
+            throw new UncheckedIOException("A batch of acceptor records is truncated", e);
         }
     }
 
@@ -108,8 +108,8 @@ public final class AcceptorRecordCodec {
             case 8 -> new AcceptorRecord.RoundsUsed(in.readLong());
             case 9 -> readSeal(in, true);
             default ->
-                throw new IllegalArgumentException("The acceptor's storage holds a record of kind " + kind
-                        + ", which this version does not know: run a newer version");
+                throw new IllegalArgumentException(
+                        "The acceptor's storage contains a record of unknown kind " + kind + ": run a newer version");
         };
     }
 
@@ -117,7 +117,7 @@ public final class AcceptorRecordCodec {
         TransactionId id = RecordFields.readId(in);
         RegistrarValue registrar = readRegistrar(in);
         if (registrar instanceof RegistrarValue.Aborted) {
-            throw new IllegalArgumentException("A vote carries an aborted registrar: the record is malformed");
+            throw new IllegalArgumentException("Malformed vote record: its registrar value is ABORTED");
         }
         return new AcceptorRecord.Voted(id, (Registered) registrar, RecordFields.readAll(in, DataInput::readUTF));
     }
@@ -178,13 +178,13 @@ public final class AcceptorRecordCodec {
             case REGISTERED ->
                 new Registered(
                         RecordFields.readAll(in, from -> new RegistrarValue.Address(from.readUTF(), from.readUTF())));
-            default -> throw new IllegalArgumentException("No value of the registrar has the code " + kind);
+            default -> throw new IllegalArgumentException("Unknown registrar value code: " + kind);
         };
     }
 
     private static RegistrarValue required(@Nullable RegistrarValue value) {
         if (value == null) {
-            throw new IllegalArgumentException("A value of the registrar is missing");
+            throw new IllegalArgumentException("Malformed proposal: the registrar value is missing");
         }
         return value;
     }

@@ -29,7 +29,8 @@ public sealed interface AcceptorRequest {
             checkProtocol(transaction);
             if (prepared.isEmpty() || !prepared.stream().allMatch(registered::contains)) {
                 throw new IllegalArgumentException(
-                        "Votes are of participants of the list that they name: " + prepared + ", " + registered);
+                        "A vote bundle requires at least one vote, and only votes of registered participants: "
+                                + prepared + ", " + registered);
             }
         }
     }
@@ -80,7 +81,7 @@ public sealed interface AcceptorRequest {
             checkAboveVotes(ballot);
             if (fromTerm > horizon.term()) {
                 throw new IllegalArgumentException(
-                        "A seal from term " + fromTerm + " to " + horizon + " covers nothing");
+                        "A seal from term " + fromTerm + " to " + horizon + " has an empty range");
             }
         }
 
@@ -116,7 +117,7 @@ public sealed interface AcceptorRequest {
     record ListUnlearned(@Nullable TransactionId after, int limit) implements AcceptorRequest {
         public ListUnlearned {
             if (limit < 1) {
-                throw new IllegalArgumentException("A page has room for at least one transaction");
+                throw new IllegalArgumentException("The page limit must be at least 1, but is " + limit);
             }
         }
     }
@@ -134,7 +135,8 @@ public sealed interface AcceptorRequest {
     record TakeRounds(long atLeast, int count) implements AcceptorRequest {
         public TakeRounds {
             if (atLeast < 1 || count < 1) {
-                throw new IllegalArgumentException("Rounds begin at 1, and at least one is taken");
+                throw new IllegalArgumentException("The lowest round and the round count must be at least 1, but are "
+                        + atLeast + " and " + count);
             }
         }
     }
@@ -142,13 +144,13 @@ public sealed interface AcceptorRequest {
     private static void checkProtocol(TransactionId transaction) {
         if (!transaction.protocol().asksAcceptors()) {
             throw new IllegalArgumentException(
-                    "The transaction " + transaction + " has no acceptors: it runs " + transaction.protocol());
+                    "The transaction " + transaction + " has no acceptors because it uses " + transaction.protocol());
         }
     }
 
     private static void checkAboveVotes(Ballot ballot) {
         if (ballot.isZero()) {
-            throw new IllegalArgumentException("Ballot 0 is for votes only");
+            throw new IllegalArgumentException("Ballot 0 is reserved for votes");
         }
     }
 }

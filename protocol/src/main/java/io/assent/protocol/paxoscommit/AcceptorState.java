@@ -57,7 +57,8 @@ public record AcceptorState(
     /** Evaluates a request for this transaction. */
     public Step on(AcceptorRequest.OfTransaction request) {
         if (!request.transaction().equals(transaction)) {
-            throw new IllegalArgumentException("This is the state of " + transaction + ", not of " + request);
+            throw new IllegalArgumentException(
+                    "Expected a request for transaction " + transaction + ", but received " + request);
         }
         if (learned && !(request instanceof AcceptorRequest.Learned)) {
             return unchanged(new AcceptorReply.Rejected(transaction, Reason.LEARNED));
@@ -153,8 +154,9 @@ public record AcceptorState(
 
     private AcceptorState promising(Ballot ballot) {
         if (promised.isAbove(ballot)) {
-            throw new IllegalStateException("A promise of ballot " + ballot + " follows one of " + promised + " for "
-                    + transaction + ": the records of this acceptor are damaged or out of order");
+            throw new IllegalStateException("A promise for ballot " + ballot
+                    + " follows a promise for the higher ballot " + promised + " in transaction " + transaction
+                    + ": the acceptor's records are corrupt or out of order");
         }
         return new AcceptorState(transaction, ballot, registrar, branches, learned);
     }

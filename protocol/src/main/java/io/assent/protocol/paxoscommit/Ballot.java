@@ -20,7 +20,7 @@ public record Ballot(long number) implements Comparable<Ballot> {
 
     public Ballot {
         if (number < 0) {
-            throw new IllegalArgumentException("A ballot is 0 or more, not " + number);
+            throw new IllegalArgumentException("A ballot number must not be negative, but is " + number);
         }
     }
 
@@ -38,14 +38,14 @@ public record Ballot(long number) implements Comparable<Ballot> {
         int index = acceptors.indexOf(proposer);
         if (index < 0) {
             throw new IllegalArgumentException("The replica " + proposer + " is not among the acceptors "
-                    + acceptors.acceptors() + ", so it has no ballot of its own: one of them must propose");
+                    + acceptors.acceptors() + ", so it cannot run a ballot. One of those acceptors must propose");
         }
         return of(round, acceptors.size(), index);
     }
 
     private static Ballot of(long round, int acceptors, int index) {
         if (round < 1) {
-            throw new IllegalArgumentException("Rounds begin at 1, and this is " + round);
+            throw new IllegalArgumentException("A round must be at least 1, but is " + round);
         }
         return new Ballot(Math.addExact(Math.multiplyExact(round, acceptors), index));
     }

@@ -30,7 +30,7 @@ public enum BranchValue {
         return switch (code) {
             case 1 -> PREPARED;
             case 2 -> ABORTED;
-            default -> throw new IllegalArgumentException("No value of a branch has the code " + code);
+            default -> throw new IllegalArgumentException("Unknown branch value code: " + code);
         };
     }
 }

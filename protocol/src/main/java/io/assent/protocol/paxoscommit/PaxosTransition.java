@@ -222,7 +222,8 @@ final class PaxosTransition {
             case SEALED -> {} // The sealing leader recovers the outcome and writes it to the log.
             case LEARNED -> {} // The outcome is about to be applied here, or another node is the leader.
             case CONTRADICTION ->
-                throw new IllegalStateException("An acceptor holds something else of " + before.id() + ": " + rejected);
+                throw new IllegalStateException("An acceptor has accepted a conflicting value for transaction "
+                        + before.id() + ": " + rejected);
         }
     }
 

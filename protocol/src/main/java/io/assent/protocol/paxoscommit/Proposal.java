@@ -23,7 +23,7 @@ public record Proposal(RegistrarValue registrar, SortedMap<String, BranchValue> 
             case RegistrarValue.Aborted ignored -> branches.isEmpty();
         };
         if (!complete) {
-            throw new IllegalArgumentException("A proposal has a value for each registered participant and no other: "
+            throw new IllegalArgumentException("A proposal must have values for exactly the registered participants: "
                     + registrar + ", " + branches);
         }
     }

@@ -62,8 +62,8 @@ public final class Recovery {
         promises.forEach((from, promise) -> {
             if (!promise.ballot().equals(first.ballot())
                     || !promise.transaction().equals(first.transaction())) {
-                throw new IllegalArgumentException(
-                        "The promise of " + from + " is of another transaction or ballot: " + promise + ", " + first);
+                throw new IllegalArgumentException("The promise from " + from
+                        + " is for another transaction or ballot: " + promise + ", " + first);
             }
         });
         return first;
@@ -78,7 +78,7 @@ public final class Recovery {
                 highest = acceptance;
             } else if (acceptance.ballot().equals(highest.ballot())
                     && !acceptance.value().equals(highest.value())) {
-                throw new IllegalStateException("Two values are accepted in ballot " + highest.ballot() + " of "
+                throw new IllegalStateException("Two values were accepted in ballot " + highest.ballot() + " of "
                         + instance + " of transaction " + id + ": " + highest.value() + " and " + acceptance.value());
             }
         }

@@ -27,7 +27,7 @@ public sealed interface RegistrarValue {
                 }
             }
             if (participants.isEmpty()) {
-                throw new IllegalArgumentException("A transaction without participants needs no acceptors");
+                throw new IllegalArgumentException("The registered participant list must not be empty");
             }
         }
 

@@ -76,8 +76,8 @@ public final class Tally {
     private static void add(SortedMap<Claim, Support> supports, Claim claim, Object value, int index) {
         Support standing = supports.getOrDefault(claim, new Support(value, 0));
         if (!standing.value().equals(value)) {
-            throw new IllegalStateException("Two values are accepted in " + claim + ": " + standing.value() + " and "
-                    + value + "; agreement is lost");
+            throw new IllegalStateException("Two values were accepted in " + claim + ": " + standing.value() + " and "
+                    + value + "; agreement has been violated");
         }
         supports.put(claim, new Support(value, standing.by() | 1L << index));
     }
@@ -97,7 +97,7 @@ public final class Tally {
                 && registered.participants().stream()
                         .allMatch(address -> isChosen(address.participant(), BranchValue.PREPARED));
         if (aborted && committed) {
-            throw new IllegalStateException("COMMITTED and ABORTED are both chosen: " + supports);
+            throw new IllegalStateException("Both COMMITTED and ABORTED were chosen: " + supports);
         }
         if (committed) {
             return Outcome.COMMITTED;

@@ -274,7 +274,8 @@ public class GroupState {
         if (standing == null
                 || next.replaces() != standing.incarnation()
                 || Long.compareUnsigned(next.incarnation(), standing.incarnation()) <= 0) {
-            throw new IllegalArgumentException("This incarnation does not follow the one of the backup");
+            throw new IllegalArgumentException(
+                    "The new incarnation must replace the incarnation of the backup and sort after it");
         }
         earlier = Stream.concat(earlier.stream(), Stream.of(new EarlierIncarnation(standing, lastTerm)))
                 .toList();

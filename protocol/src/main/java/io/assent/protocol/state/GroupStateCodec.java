@@ -78,8 +78,9 @@ public final class GroupStateCodec {
     public static GroupState read(DataInput in) throws IOException {
         int format = in.readUnsignedByte();
         if (format < WITHOUT_HOLDERS || format > FORMAT) {
-            throw new IllegalArgumentException("The snapshot has format " + format + ", this version reads "
-                    + WITHOUT_HOLDERS + " to " + FORMAT + ": run a newer version");
+            throw new IllegalArgumentException(
+                    "The snapshot has format " + format + ", but this version reads only formats " + WITHOUT_HOLDERS
+                            + " to " + FORMAT + ": run a newer version");
         }
         GroupState state = new GroupState(in.readUnsignedShort());
         LogRecord.Founded founded = null;

@@ -51,18 +51,18 @@ public final class LogRecordCodec {
             int size = in.readInt();
             if (size < 0 || size > bytes.length) {
                 throw new IllegalArgumentException(
-                        "A log entry of " + bytes.length + " bytes holds no " + size + " records");
+                        "A log entry of " + bytes.length + " bytes cannot contain " + size + " records");
             }
             return RecordFields.readAll(in, size, LogRecordCodec::read);
         } catch (IOException e) {
-            throw new UncheckedIOException("A log entry is cut short", e);
+            throw new UncheckedIOException("The log entry is truncated", e);
         }
     }
 
     private static void checkFormat(int format) {
         if (format != FORMAT) {
-            throw new IllegalArgumentException(
-                    "The log has format " + format + ", this version reads " + FORMAT + ": run a newer version");
+            throw new IllegalArgumentException("The log has format " + format + ", but this version reads only format "
+                    + FORMAT + ": run a newer version");
         }
     }
 
@@ -153,8 +153,8 @@ public final class LogRecordCodec {
             case 13 -> new LogRecord.Acceptors(readAcceptors(in));
             case 14 -> new LogRecord.Holders(RecordFields.readAll(in, DataInput::readUTF));
             default ->
-                throw new IllegalArgumentException("The log holds a record of kind " + kind + ", which this version"
-                        + " does not know: run a newer version");
+                throw new IllegalArgumentException(
+                        "The log contains a record of unknown kind " + kind + ": run a newer version");
         };
     }
 

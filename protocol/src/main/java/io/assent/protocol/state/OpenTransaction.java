@@ -60,7 +60,7 @@ public record OpenTransaction(
                 case 1 -> ONE_PHASE;
                 case 2 -> COMMITTED;
                 case 3 -> ABORTED;
-                default -> throw new IllegalArgumentException("No phase has the code " + code);
+                default -> throw new IllegalArgumentException("Unknown phase code: " + code);
             };
         }
     }

@@ -38,7 +38,7 @@ public final class RecordFields {
             writeAll(out, batch, writer);
             return bytes.toByteArray();
         } catch (IOException e) {
-            throw new UncheckedIOException("A record could not be encoded", e);
+            throw new UncheckedIOException("Failed to encode a record", e);
         }
     }
 

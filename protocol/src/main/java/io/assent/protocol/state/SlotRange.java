@@ -15,7 +15,7 @@ public record SlotRange(int from, int to) {
 
     public SlotRange {
         if (from < 0 || to < from || to >= SLOTS) {
-            throw new IllegalArgumentException("Not a range of slots: " + from + " to " + to);
+            throw new IllegalArgumentException("Invalid slot range: " + from + " to " + to);
         }
     }
 

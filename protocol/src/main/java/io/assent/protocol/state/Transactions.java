@@ -118,8 +118,8 @@ final class Transactions {
         }
         ApplyResult result = standing(id, standing, entryTerm);
         if (result != learned) {
-            throw new IllegalStateException(
-                    "The log has learned that " + id + " is " + result + ", and now that it is " + learned);
+            throw new IllegalStateException("Conflicting outcomes for transaction " + id + ": the log contains "
+                    + result + ", but a LEARNED record reports " + learned);
         }
         return result;
     }

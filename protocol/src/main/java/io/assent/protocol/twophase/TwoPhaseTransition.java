@@ -269,7 +269,7 @@ final class TwoPhaseTransition {
             members = List.of(sole.withVote(Vote.YES));
         } else {
             fact = Known.ABORTED;
-            String why = words != null ? words : "the participant rolled back";
+            String why = words != null ? words : "The participant rolled back";
             reason = AbortReason.ofBranch(AbortReason.Code.VOTE_NO, sole.participant(), why);
         }
         progress = progress.withAcknowledged(sole.participant());

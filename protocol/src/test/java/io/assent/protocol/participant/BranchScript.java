@@ -218,18 +218,21 @@ final class BranchScript {
     /** NO of a branch that stays prepared. */
     static BranchAction staysPrepared(String why) {
         return new BranchAction.Reply(new Reply.Voted(
-                T, BANK, Vote.NO, "The branch stays prepared, but not for the calls that were answered: " + why));
+                T,
+                BANK,
+                Vote.NO,
+                "The branch remains prepared, but does not match the calls that the initiator made: " + why));
     }
 
     /** NO of a branch that is rolled back. */
     static BranchAction votedNo(String why) {
-        return new BranchAction.Reply(new Reply.Voted(T, BANK, Vote.NO, "The branch is rolled back: " + why));
+        return new BranchAction.Reply(new Reply.Voted(T, BANK, Vote.NO, "The branch was rolled back: " + why));
     }
 
     /** ABORTED in answer to a one-phase commit. */
     static BranchAction abortedInOnePhase(String why) {
         return new BranchAction.Reply(
-                new Reply.OutcomeReported(T, BANK, Outcome.ABORTED, "The branch is rolled back: " + why));
+                new Reply.OutcomeReported(T, BANK, Outcome.ABORTED, "The branch was rolled back: " + why));
     }
 
     static BranchAction acknowledged() {

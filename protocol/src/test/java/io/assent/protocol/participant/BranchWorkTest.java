@@ -55,10 +55,10 @@ import org.junit.jupiter.api.Test;
 @Tag("1.5")
 class BranchWorkTest {
 
-    private static final String TOMBSTONE = "its tombstone stands, written earlier or by another instance";
+    private static final String TOMBSTONE = "an earlier attempt or another instance already recorded its abort";
     private static final String OTHER_TOKEN =
-            "the message names another token: an earlier branch, with unprepared work, was lost";
-    private static final String NO_TOKEN = "the message names no token, and the branch has one";
+            "the message has a different token, so an earlier branch with unprepared work was lost";
+    private static final String NO_TOKEN = "the branch has a token, but the message has none";
     private static final WorkRequested NEXT_CALL = new WorkRequested(BranchScript.TOKEN, true, true);
 
     @Nested
@@ -92,7 +92,7 @@ class BranchWorkTest {
                     .on(new UnitEnded(true))
                     .hears(prepare())
                     .rollsBackLiveAndBuries()
-                    .does(votedNo("2 calls have worked in it, and the initiator saw the answers of 1"));
+                    .does(votedNo("its call count is 2, but the initiator's response count is 1"));
         }
 
         @Test
@@ -106,7 +106,7 @@ class BranchWorkTest {
             working()
                     .hears(prepare(BranchScript.TOKEN, null))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo("1 calls have worked in it, and the message names no number of answers"));
+                    .does(votedNo("its call count is 1, but the message has no call count"));
         }
 
         @Test
@@ -114,7 +114,7 @@ class BranchWorkTest {
             working()
                     .hears(onePhase(BranchScript.TOKEN, 2))
                     .rollsBackLiveAndBuries()
-                    .does(abortedInOnePhase("1 calls have worked in it, and the initiator saw the answers of 2"));
+                    .does(abortedInOnePhase("its call count is 1, but the initiator's response count is 2"));
         }
 
         @Test
@@ -124,7 +124,7 @@ class BranchWorkTest {
             durableWork()
                     .hears(prepare(null, 2))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo("3 calls have worked in it, and the initiator saw the answers of 2"));
+                    .does(votedNo("its call count is 3, but the initiator's response count is 2"));
             durableWork().hears(prepare("k", 3)).rollsBackLiveAndBuries().does(votedNo(OTHER_TOKEN));
         }
 
@@ -197,7 +197,7 @@ class BranchWorkTest {
                     .does(new CancelUnit())
                     .on(new UnitEnded(true))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo("1 calls have worked in it, and the initiator saw the answers of 0"));
+                    .does(votedNo("its call count is 1, but the initiator's response count is 0"));
         }
 
         @Test

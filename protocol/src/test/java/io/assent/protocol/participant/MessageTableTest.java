@@ -51,10 +51,10 @@ import org.junit.jupiter.api.Test;
 class MessageTableTest {
 
     private static final String OTHER_TOKEN =
-            "the message names another token: an earlier branch, with unprepared work, was lost";
+            "the message has a different token, so an earlier branch with unprepared work was lost";
     private static final String NOT_KNOWN =
-            "it was prepared before a restart, and which calls worked in it is not known any more";
-    private static final String TOMBSTONE = "its tombstone stands, written earlier or by another instance";
+            "it was prepared before a restart, so its token and call count are no longer known";
+    private static final String TOMBSTONE = "an earlier attempt or another instance already recorded its abort";
 
     @Nested
     class NotVoted {

@@ -83,7 +83,7 @@ class AcceptorRecordCodecTest {
             assertThatThrownBy(() -> AcceptorRecordCodec.decode(cut)).isInstanceOf(UncheckedIOException.class);
         }
         assertThatThrownBy(() -> AcceptorRecordCodec.decode(Arrays.copyOf(bytes, bytes.length + 1)))
-                .hasMessageContaining("more bytes than records");
+                .hasMessageContaining("trailing bytes");
         assertThatThrownBy(() -> AcceptorRecordCodec.decode(new byte[] {2, 0, 0, 0, 0}))
                 .hasMessageContaining("run a newer version");
         assertThatThrownBy(() -> AcceptorRecordCodec.decode(new byte[] {1, 0, 0, 0, 1, 99}))

@@ -143,17 +143,18 @@ class AcceptorStateTest {
 
     @Test
     void doesNotListenToBadInput() {
-        assertThatThrownBy(() -> new AcceptorRequest.Phase1a(T, Ballot.ZERO)).hasMessage("Ballot 0 is for votes only");
+        assertThatThrownBy(() -> new AcceptorRequest.Phase1a(T, Ballot.ZERO))
+                .hasMessage("Ballot 0 is reserved for votes");
         assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(T, J, List.of()))
-                .hasMessageContaining("Votes are of participants of the list");
-        assertThatThrownBy(() -> votes("bank-x")).hasMessageContaining("Votes are of participants of the list");
+                .hasMessageContaining("only votes of registered participants");
+        assertThatThrownBy(() -> votes("bank-x")).hasMessageContaining("only votes of registered participants");
         assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(Births.born(1, 1), J, List.of("bank-a")))
-                .hasMessageContaining("it runs TWO_PHASE");
+                .hasMessageContaining("it uses TWO_PHASE");
         assertThatThrownBy(() -> registered("bank-a", "bank-a")).hasMessageContaining("registered twice");
         assertThatThrownBy(() -> new Proposal(J, new TreeMap<>()))
-                .hasMessageContaining("a value for each registered participant");
+                .hasMessageContaining("values for exactly the registered participants");
         assertThatThrownBy(() ->
                         AcceptorState.unknown(T).on(new AcceptorRequest.Phase1a(PaxosScript.born(5, 4), ballot(3))))
-                .hasMessageContaining("This is the state of");
+                .hasMessageContaining("Expected a request for transaction");
     }
 }

@@ -64,8 +64,9 @@ class ProposerTest {
 
     @Test
     void whoIsNotInTheListHasNoBallot() {
-        assertThatThrownBy(() -> Ballot.of(THREE, 1, STRANGER)).hasMessageContaining("one of them must propose");
-        assertThatThrownBy(() -> Ballot.of(THREE, 0, A)).hasMessageContaining("Rounds begin at 1");
+        assertThatThrownBy(() -> Ballot.of(THREE, 1, STRANGER))
+                .hasMessageContaining("One of those acceptors must propose");
+        assertThatThrownBy(() -> Ballot.of(THREE, 0, A)).hasMessageContaining("A round must be at least 1");
         assertThatThrownBy(() -> Ballot.of(THREE, Long.MAX_VALUE / 2, A)).isInstanceOf(ArithmeticException.class);
     }
 
@@ -172,7 +173,7 @@ class ProposerTest {
                 .with(B, accepted("bank-a", "bank-b"))
                 .with(A, ballot(3), Proposal.ABORT)
                 .with(C, ballot(3), Proposal.ABORT);
-        assertThatThrownBy(committed::outcome).hasMessageContaining("both chosen");
+        assertThatThrownBy(committed::outcome).hasMessageContaining("Both COMMITTED and ABORTED were chosen");
         Tally one = Tally.of(THREE).with(A, ballot(3), Proposal.ABORT);
         assertThatThrownBy(() -> one.with(B, ballot(3), proposal(PREPARED, PREPARED)))
                 .hasMessageContaining("Two values");

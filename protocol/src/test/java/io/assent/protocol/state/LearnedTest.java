@@ -57,7 +57,7 @@ class LearnedTest {
         assertThat(state.read(T)).isEqualTo(new TransactionStatus.Finished(Outcome.ABORTED, List.of()));
         assertThatThrownBy(() -> state.apply(learned(Outcome.COMMITTED, J), 5))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("has learned");
+                .hasMessageContaining("Conflicting outcomes");
         GroupState other = founded();
         other.apply(learned(Outcome.COMMITTED, J), 5);
         assertThatThrownBy(() -> other.apply(learned(Outcome.ABORTED, List.of()), 6))

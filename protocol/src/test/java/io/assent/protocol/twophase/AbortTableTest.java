@@ -60,10 +60,11 @@ class AbortTableTest {
     @Test
     void table12_aMissingVoteIsExplainedByWhatIsKnownOfItsMember() {
         assertThat(preparing().timer().role().reason())
-                .isEqualTo(AbortReason.ofBranch(AbortReason.Code.UNREACHABLE, "a", "no vote in time"));
-        assertThat(preparing().timer(Map.of("b", "It answered 404.")).role().reason())
                 .isEqualTo(
-                        AbortReason.ofBranch(AbortReason.Code.UNREACHABLE, "b", "no vote in time. It answered 404."));
+                        AbortReason.ofBranch(AbortReason.Code.UNREACHABLE, "a", "No vote arrived before the deadline"));
+        assertThat(preparing().timer(Map.of("b", "It answered 404.")).role().reason())
+                .isEqualTo(AbortReason.ofBranch(
+                        AbortReason.Code.UNREACHABLE, "b", "No vote arrived before the deadline. It answered 404."));
     }
 
     @Test
