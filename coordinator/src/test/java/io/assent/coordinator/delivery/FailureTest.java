@@ -77,7 +77,7 @@ class FailureTest {
         survives(
                 aResponse().withStatus(404),
                 "Its endpoint " + participant.endpoint()
-                        + " answered 404: no participant listens at this path (1 try).",
+                        + " returned HTTP 404: no participant is listening at this path (1 attempt).",
                 "rejected");
     }
 
@@ -88,24 +88,24 @@ class FailureTest {
 
     @Test
     void aResetConnectionIsRepeated() {
-        survives(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER), "broke the connection", "lost");
+        survives(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER), "closed the connection unexpectedly", "lost");
     }
 
     @Test
     void anEmptyAnswerIsRepeated() {
-        survives(aResponse().withFault(Fault.EMPTY_RESPONSE), "broke the connection", "lost");
+        survives(aResponse().withFault(Fault.EMPTY_RESPONSE), "closed the connection unexpectedly", "lost");
     }
 
     @Test
     void anAnswerThatIsNotJsonIsRepeated() {
-        survives(aResponse().withBody("<html>Welcome</html>"), "something else than", "malformed");
+        survives(aResponse().withBody("<html>Welcome</html>"), "a body that is not JSON", "malformed");
     }
 
     @Test
     void anAnswerOverTheLimitIsNotRead() {
         use("answer-size", "2KB");
         String spaces = " ".repeat(2 * 1024);
-        survives(okJson("{\"replies\":[]" + spaces + "}"), "more than 2048 bytes", "malformed");
+        survives(okJson("{\"replies\":[]" + spaces + "}"), "exceeds 2048 bytes", "malformed");
     }
 
     @Test
@@ -122,7 +122,7 @@ class FailureTest {
     @Test
     void aRequestWithoutAnswerEnds() {
         use("request-timeout", "300ms");
-        survives(aResponse().withFixedDelay(30_000), "gave no whole answer within 0.3 s", "timeout");
+        survives(aResponse().withFixedDelay(30_000), "did not send a complete response within 0.3 s", "timeout");
     }
 
     @Test
@@ -130,7 +130,7 @@ class FailureTest {
         use("request-timeout", "300ms");
         survives(
                 okJson("{\"replies\":[]}").withChunkedDribbleDelay(3, 60_000),
-                "gave no whole answer within 0.3 s",
+                "did not send a complete response within 0.3 s",
                 "timeout");
     }
 
@@ -170,7 +170,7 @@ class FailureTest {
         await().until(() -> listener.replies.size() == 19);
         await().until(() -> !listener.failed.isEmpty());
         assertThat(listener.failed).containsOnly(Mail.commit(7));
-        assertThat(listener.errors).allMatch(error -> error.contains("even one message"));
+        assertThat(listener.errors).allMatch(error -> error.contains("even a single message"));
     }
 
     @Test
@@ -195,7 +195,7 @@ class FailureTest {
 
         await().until(() -> !listener.errors.isEmpty());
         assertThat(listener.errors.get(0))
-                .isEqualTo("Its endpoint " + participant.endpoint() + " must not be called (1 try).");
+                .isEqualTo("Its endpoint " + participant.endpoint() + " must not be called (1 attempt).");
         assertThat(participant.arrived()).isEmpty();
 
         station.forbidden.clear();
@@ -217,7 +217,9 @@ class FailureTest {
         assertThat(participant.arrived())
                 .isNotEmpty()
                 .allMatch(request -> ("Bearer " + secret).equals(request.getHeader("Authorization")));
-        assertThat(output.getAll()).contains("Endpoint cannot be reached").doesNotContain("0123456789abcdef");
+        assertThat(output.getAll())
+                .contains("Delivery to an endpoint is failing")
+                .doesNotContain("0123456789abcdef");
         assertThat(listener.errors).noneMatch(error -> error.contains("0123456789abcdef"));
     }
 
@@ -274,7 +276,7 @@ class FailureTest {
         await().until(() -> listener.errors.size() >= 2);
         assertThat(listener.errors)
                 .allMatch(error -> error.startsWith("Its endpoint " + endpoint + " refused the connection ("));
-        assertThat(listener.errors.get(1)).endsWith("(2 tries).");
+        assertThat(listener.errors.get(1)).endsWith("(2 attempts).");
 
         try (FakeParticipant late = new FakeParticipant(port)) {
             await().until(() -> listener.replies.size() == 1);
@@ -287,7 +289,7 @@ class FailureTest {
         station.offer("http://no-such-host.invalid:8091/", Mail.commit(1), listener);
         await().until(() -> !listener.errors.isEmpty());
         assertThat(listener.errors.get(0))
-                .isEqualTo("Its endpoint http://no-such-host.invalid:8091/ has an unknown host name (1 try).");
+                .isEqualTo("Its endpoint http://no-such-host.invalid:8091/ has an unknown host name (1 attempt).");
     }
 
     @Test

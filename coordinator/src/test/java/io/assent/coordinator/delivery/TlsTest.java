@@ -89,7 +89,7 @@ class TlsTest {
 
             await().until(() -> !listener.errors.isEmpty());
             assertThat(listener.errors.get(0))
-                    .contains("made no TLS connection", "certificat", "assent.delivery.ssl-bundle");
+                    .contains("failed to establish a TLS connection", "certificat", "assent.delivery.ssl-bundle");
             assertThat(participant.arrived()).isEmpty();
         }
     }

@@ -23,7 +23,7 @@ class GroupRuntimeTest {
             runtime.start((reason, cause) -> ended.complete(reason + " " + cause.getMessage()));
             runtime.gained(2);
 
-            assertThat(ended.get(1, TimeUnit.MINUTES)).isEqualTo("The loop of group 3 failed. no heap");
+            assertThat(ended.get(1, TimeUnit.MINUTES)).isEqualTo("The event loop of group 3 failed. no heap");
         }
     }
 }

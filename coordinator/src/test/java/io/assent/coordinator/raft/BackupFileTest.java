@@ -71,6 +71,8 @@ class BackupFileTest {
         assertThatIOException().isThrownBy(() -> BackupFile.read(file)).withMessageContaining("has format 2");
 
         Files.writeString(file, "{\"status\":503}");
-        assertThatIOException().isThrownBy(() -> BackupFile.read(file)).withMessageContaining("is no backup");
+        assertThatIOException()
+                .isThrownBy(() -> BackupFile.read(file))
+                .withMessageContaining("is not an Assent backup");
     }
 }

@@ -108,7 +108,7 @@ class MembershipTest {
     void whatALeaderHearsOfIsNotLost() {
         Log.Members answer = ask(0, victim, null);
 
-        assertThat(answer.obstacle()).contains("n" + victim + " has been heard of");
+        assertThat(answer.obstacle()).contains("n" + victim + " has responded within");
         assertThat(answer.replicas()).containsExactly("n1", "n2", "n3");
         assertThat(ask(0, leader, null).obstacle()).contains("leads the group");
     }
@@ -116,7 +116,7 @@ class MembershipTest {
     @Test
     void aNewReplicaComesInOnlyWhenTheLostOneHasLeft() {
         assertThat(ask(0, victim, ReplicaId.anotherOf("n" + victim)).obstacle())
-                .contains("n" + victim + ", which has to leave first");
+                .contains("n" + victim + ", which must be removed first");
     }
 
     @Test
@@ -131,9 +131,9 @@ class MembershipTest {
         old.raft().start();
 
         await().atMost(PATIENCE).until(() -> !old.deaths().isEmpty());
-        assertThat(old.deaths().getFirst()).contains("the other nodes have taken this replica, n" + victim);
+        assertThat(old.deaths().getFirst()).contains("the other nodes have removed replica n" + victim);
         old.raft().closeAbruptly();
-        assertThat(ask(0, victim, "n" + victim).obstacle()).contains("does not come back");
+        assertThat(ask(0, victim, "n" + victim).obstacle()).contains("cannot rejoin");
     }
 
     @Test
@@ -166,7 +166,7 @@ class MembershipTest {
         assertThat(half.raft().enters()).isFalse();
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> half.raft().start())
-                .withMessageContaining("has had data of group")
+                .withMessageContaining("previously had data of group")
                 .satisfies(e -> assertThat(e.action()).contains("assent.cluster.join"));
     }
 

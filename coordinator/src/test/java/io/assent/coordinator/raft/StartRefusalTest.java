@@ -49,7 +49,7 @@ class StartRefusalTest {
         FileSystemUtils.deleteRecursively(data.resolve("raft"));
 
         assertRefused(cluster.create(1, data))
-                .withMessageContaining("has had data of group [0, 1]")
+                .withMessageContaining("previously had data of groups [0, 1]")
                 .satisfies(e -> assertThat(e.action()).contains("assent.cluster.join"));
         assertThat(data.resolve("raft")).doesNotExist();
     }
@@ -59,7 +59,7 @@ class StartRefusalTest {
         cluster.stop(1);
         FileSystemUtils.deleteRecursively(groupDirectory(1));
 
-        assertRefused(cluster.create(1, data)).withMessageContaining("has had data of group [1]");
+        assertRefused(cluster.create(1, data)).withMessageContaining("previously had data of groups [1]");
     }
 
     @Test
@@ -70,7 +70,7 @@ class StartRefusalTest {
             other.stop(1);
             FileSystemUtils.deleteRecursively(other.dataDir(1));
 
-            assertRefused(other.create(1, other.dataDir(1))).withMessageContaining("has had data of group [0]");
+            assertRefused(other.create(1, other.dataDir(1))).withMessageContaining("previously had data of groups [0]");
         }
     }
 
@@ -92,7 +92,7 @@ class StartRefusalTest {
         Topology foreign = alone("n2", data);
 
         assertRefused(cluster.create(foreign))
-                .withMessageContaining("belong to node \"n1\"")
+                .withMessageContaining("belongs to node \"n1\"")
                 .satisfies(e -> assertThat(e.action()).contains("assent.node.id"));
     }
 
@@ -151,7 +151,7 @@ class StartRefusalTest {
                 List.of(new Topology.Peer("n1", "0.0.0.0:" + Ports.free())),
                 List.of(new Topology.Group(0, List.of("n1"))));
 
-        assertRefused(cluster.create(topology)).withMessageContaining("without certificates");
+        assertRefused(cluster.create(topology)).withMessageContaining("without TLS");
     }
 
     private static ThrowableAssertAlternative<StartupRefusedException> assertRefused(Node node) {

@@ -40,13 +40,13 @@ class ClientSettingsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "<b>", "x234567890x234567890x234567890x234567890x234567890x234567890x2345"})
     void aNameIsNeeded(String name) {
-        assertRefused("clients[1].name is missing", "Name the service", client(name, "shop-" + SECRET));
-        assertRefused("clients[1].name is missing", "Name the service", client(null, "shop-" + SECRET));
+        assertRefused("clients[1].name is missing", "name of the service", client(name, "shop-" + SECRET));
+        assertRefused("clients[1].name is missing", "name of the service", client(null, "shop-" + SECRET));
     }
 
     @Test
     void aNameHasOneClient() {
-        assertRefused("clients[1].name is \"bank\"", "a name of its own", client("bank", "shop-" + SECRET));
+        assertRefused("clients[1].name is \"bank\"", "a unique name", client("bank", "shop-" + SECRET));
     }
 
     @ParameterizedTest
@@ -55,8 +55,8 @@ class ClientSettingsTest {
             value = {
                 "short | A secret in assent.security.clients[1].secret has 5 characters",
                 "one two | has 3 characters",
-                "bank-0123456789abcdef0123456789abcdef | also that of another client",
-                "shared-0123456789abcdef0123456789abcdef | also that of another client, or assent.security.secret"
+                "bank-0123456789abcdef0123456789abcdef | same secret as another client",
+                "shared-0123456789abcdef0123456789abcdef | same secret as another client or as assent.security.secret"
             })
     void aSecretIsLongAndNobodyElses(String secret, String sentence) {
         assertRefused(sentence, "", client("shop", secret));
@@ -82,9 +82,10 @@ class ClientSettingsTest {
     @Test
     void rolesAndParticipantsBelongTogether() {
         assertRefused("clients[1].roles is missing", "INITIATOR", client(List.of()));
-        assertRefused("PARTICIPANT and no participants", "assent.participant.id", client(List.of(Role.PARTICIPANT)));
+        assertRefused("PARTICIPANT but no participants", "assent.participant.id", client(List.of(Role.PARTICIPANT)));
         assertRefused("the role PARTICIPANT is missing", "Add the role", client(List.of(Role.INITIATOR), "bank-a"));
-        assertRefused("\"bank a\", which is no participant id", "64", client(List.of(Role.PARTICIPANT), "bank a"));
+        assertRefused(
+                "\"bank a\", which is not a valid participant ID", "64", client(List.of(Role.PARTICIPANT), "bank a"));
     }
 
     @Test
@@ -94,7 +95,7 @@ class ClientSettingsTest {
         assertThatThrownBy(() ->
                         Credentials.of(settings, TestSecurity.callers(settings)).requireForNodes())
                 .isInstanceOf(StartupRefusedException.class)
-                .hasMessageContaining("no client of assent.security.clients has the role NODE");
+                .hasMessageContaining("no client in assent.security.clients has the role NODE");
         Credentials.none().requireForNodes();
     }
 

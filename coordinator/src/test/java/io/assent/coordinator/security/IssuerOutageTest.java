@@ -130,6 +130,6 @@ class IssuerOutageTest {
         String token = token("k1");
 
         assertThatThrownBy(() -> callers("5m", "24h").identify(token)).hasMessageContaining("503");
-        assertThat(output).contains("names another issuer");
+        assertThat(output).contains("names a different issuer");
     }
 }

@@ -136,11 +136,11 @@ class AcceptorDamageTest {
         for (int cut = 1; cut <= 4096; cut += cut < 24 || Math.abs(cut - lastFrame) < 3 ? 1 : 197) {
             Path storage = fresh(acknowledged, "cut-" + cut);
             cut(storage, cut);
-            assertRefused(storage, "was answered for");
+            assertRefused(storage, "was acknowledged");
             if (cut > lastFrame) {
                 Path older = fresh(before, "older-" + cut);
                 cut(older, cut);
-                assertRefused(older, "was answered for");
+                assertRefused(older, "was acknowledged");
             }
         }
     }
@@ -163,7 +163,7 @@ class AcceptorDamageTest {
         for (int i = 0; i < 40; i++) {
             Path storage = fresh(acknowledged, "flip-" + i);
             flip(newest(storage), random.nextLong(size - lastFrame), random.nextInt(8));
-            assertRefused(storage, "good records follow");
+            assertRefused(storage, "valid records follow");
         }
     }
 
@@ -173,7 +173,7 @@ class AcceptorDamageTest {
         for (int i = 1; i <= lastFrame; i += 29) {
             Path storage = fresh(acknowledged, "flip-" + i);
             flip(newest(storage), size - i, i % 8);
-            assertRefused(storage, "was answered for");
+            assertRefused(storage, "was acknowledged");
         }
     }
 
@@ -185,7 +185,7 @@ class AcceptorDamageTest {
         }
         Path storage = fresh(acknowledged, "mixed");
         Files.copy(newest(other), newest(storage), StandardCopyOption.REPLACE_EXISTING);
-        assertRefused(storage, "was answered for");
+        assertRefused(storage, "was acknowledged");
     }
 
     @Test
@@ -206,7 +206,7 @@ class AcceptorDamageTest {
             Files.delete(lost.resolve(segment.getFileName()));
             assertThatExceptionOfType(StartupRefusedException.class)
                     .isThrownBy(() -> open(lost))
-                    .withMessageContaining("is gone");
+                    .withMessageContaining("is missing");
         }
         Path middle = fresh(storage, "middle");
         flip(segments(middle).get(1), 700, 3);

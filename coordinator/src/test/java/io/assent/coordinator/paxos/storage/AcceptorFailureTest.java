@@ -84,7 +84,7 @@ class AcceptorFailureTest {
 
             assertThatThrownBy(() -> reply.get(10, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(AcceptorFailedException.class)
-                    .hasMessageContaining("may or may not be on the disk");
+                    .hasMessageContaining("may or may not be on disk");
             await().atMost(Duration.ofSeconds(10)).until(() -> told.size() == 1);
             files.writesFail = false;
             files.forcesFail = false;
@@ -115,7 +115,7 @@ class AcceptorFailureTest {
         }
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> open(files))
-                .satisfies(e -> assertThat(e.action()).contains("Make room"));
+                .satisfies(e -> assertThat(e.action()).contains("Free space"));
     }
 
     /** A real one, on a file system of 1 MB; what was answered before it was full is there afterwards. */

@@ -146,7 +146,7 @@ class AcceptorStoreTest {
         assertThat(replies)
                 .anySatisfy(reply -> assertThatThrownBy(reply::join)
                         .hasCauseInstanceOf(RejectedExecutionException.class)
-                        .hasMessageContaining("1 requests wait"));
+                        .hasMessageContaining("queue is full (1 requests)"));
         store.close();
         assertThat(replies).allMatch(CompletableFuture::isDone);
         assertThatThrownBy(store.submit(vote(1))::join).hasMessageContaining("closed");
@@ -174,21 +174,21 @@ class AcceptorStoreTest {
         }
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> open(directory.resolve("missing"), self))
-                .withMessageContaining("there are no data of it")
-                .satisfies(e -> assertThat(e.action()).contains("under its old id"));
+                .withMessageContaining("its data is missing")
+                .satisfies(e -> assertThat(e.action()).contains("under its old ID"));
         Path other = directory.resolve("other");
         open(other).close();
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> open(other, self))
-                .withMessageContaining("The group knows this replica as acceptor " + self);
+                .withMessageContaining("The group has recorded this replica as acceptor " + self);
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> AcceptorStore.open(
                         AcceptorStoreSettings.of(first, "n2", Births.GROUP), null, (reason, cause) -> {}))
-                .withMessageContaining("belong to replica \"n1\"");
+                .withMessageContaining("belongs to replica \"n1\"");
         Files.delete(first.resolve("acceptor"));
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> open(first))
-                .withMessageContaining("is gone");
+                .withMessageContaining("is missing");
     }
 
     @Test
