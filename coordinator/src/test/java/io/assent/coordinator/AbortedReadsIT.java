@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every node of a real cluster says ABORTED of what aborted, and not that it cannot tell. */
+/** Every node of a real cluster reports an aborted transaction as ABORTED, not as pending. */
 class AbortedReadsIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -74,9 +74,17 @@ class AbortedReadsIT {
         List<Integer> others =
                 IntStream.rangeClosed(1, 3).filter(n -> n != stopped).boxed().toList();
         for (int node : others) {
-            await().atMost(PATIENCE)
-                    .until(() -> nodes.api(node).get("/v1/transactions/" + left).status() == 200);
-            assertThat(state(node, left, "")).isEqualTo("ABORTED");
+            await().atMost(PATIENCE).until(() -> isRecoveredAsAborted(node, left));
         }
+    }
+
+    /** The new leader recovers the outcome from the acceptors and then logs it. A read may show each of these steps. */
+    private boolean isRecoveredAsAborted(int node, String id) {
+        Api.Reply response = nodes.api(node).get("/v1/transactions/" + id);
+        if (response.status() != 200) {
+            return false;
+        }
+        assertThat(response.text("/state")).isIn("PREPARING", "ABORTING", "ABORTED");
+        return response.text("/state").equals("ABORTED");
     }
 }
