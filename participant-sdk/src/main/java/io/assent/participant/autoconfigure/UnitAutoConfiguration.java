@@ -8,6 +8,7 @@ import io.assent.participant.internal.branch.BranchListener;
 import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.LocalTransactionInterceptor;
 import io.assent.participant.internal.branch.OrmSupport;
+import io.assent.participant.internal.branch.ProgrammaticTransactions;
 import io.assent.participant.internal.branch.TransactionalEvents;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.jdbc.DataSourceWatch;
@@ -26,6 +27,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -49,6 +51,9 @@ public final class UnitAutoConfiguration {
         return new BeanPostProcessor() {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
+                if (bean instanceof AbstractPlatformTransactionManager manager) {
+                    return ProgrammaticTransactions.observe(name, manager, units);
+                }
                 if (bean instanceof PlatformTransactionManager manager
                         && bean instanceof ConfigurableTransactionManager listened) {
                     listened.addListener(new BranchListener(name, manager, units));

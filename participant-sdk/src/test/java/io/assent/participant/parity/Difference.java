@@ -6,7 +6,6 @@ enum Difference {
     UNSAVED_ENTITY("An entity is modified and never saved"),
     NO_PERSISTENCE_CONTEXT("An entity is used after its local transaction has ended"),
     NO_LOCAL_TRANSACTION("Code requires an active local transaction"),
-    TEMPLATE_REQUIRES_NEW("A `TransactionTemplate` uses `REQUIRES_NEW`"),
     OWN_CONNECTION("Code takes its own connection from the `DataSource`"),
     CONNECTION_COMMIT("Code changes data and calls `commit()` on a connection"),
     CONNECTION_ROLLBACK("Code calls `rollback()` on the connection"),

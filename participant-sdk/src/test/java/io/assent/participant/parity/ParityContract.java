@@ -51,7 +51,7 @@ abstract class ParityContract {
     abstract String newDatabase();
 
     static List<Scenario> all() {
-        return Stream.of(SpringScenarios.all(), JpaScenarios.all(), JdbcScenarios.all())
+        return Stream.of(SpringScenarios.all(), TemplateScenarios.all(), JpaScenarios.all(), JdbcScenarios.all())
                 .flatMap(List::stream)
                 .toList();
     }

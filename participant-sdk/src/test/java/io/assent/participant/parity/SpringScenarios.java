@@ -21,12 +21,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionTemplate;
 
 /** Scenarios from the Spring Framework's chapter on transaction management. */
 final class SpringScenarios {
@@ -34,7 +31,7 @@ final class SpringScenarios {
     private SpringScenarios() {}
 
     static List<Scenario> all() {
-        return Stream.of(rollbackRules(), propagation(), templates(), events(), retries())
+        return Stream.of(rollbackRules(), propagation(), attributes(), events(), retries())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -119,22 +116,8 @@ final class SpringScenarios {
                 inside("jakarta.transaction.Transactional joins", shop -> shop.jakarta(() -> shop.add(1))));
     }
 
-    private static List<Scenario> templates() {
+    private static List<Scenario> attributes() {
         return List.of(
-                inside(
-                        "TransactionTemplate joins",
-                        shop -> shop.bean(TransactionTemplate.class).execute(status -> shop.add(1))),
-                inside(
-                        "TransactionTemplate sets rollback-only",
-                        shop -> shop.bean(TransactionTemplate.class).execute(status -> {
-                            status.setRollbackOnly();
-                            return shop.add(1);
-                        })),
-                inside(
-                        "TransactionTemplate with REQUIRES_NEW in a joined method",
-                        shop -> shop.required(() -> auditAndFail(shop))),
-                inside("TransactionTemplate with REQUIRES_NEW", SpringScenarios::auditAndFail)
-                        .differs(INITIATOR, Difference.TEMPLATE_REQUIRES_NEW, "IllegalStateException", "a=10"),
                 around("a read-only transaction", (shop, tx) -> tx.readOnly(shop::quantity)),
                 around(
                         "a timeout applies to statements",
@@ -156,13 +139,6 @@ final class SpringScenarios {
                                 (shop, tx) -> catching(() -> tx.run(() -> fail(new IllegalStateException()))),
                                 (shop, tx) -> tx.run(() -> shop.add(1)))
                         .differs(BRANCH, Difference.FAILURE_ABORTS, "TransactionAbortedException", "a=10"));
-    }
-
-    private static Object auditAndFail(Shop shop) throws Exception {
-        TransactionTemplate template = new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
-        template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-        template.execute(status -> shop.insert("log"));
-        return fail(new IllegalStateException());
     }
 
     private static List<Scenario> events() {

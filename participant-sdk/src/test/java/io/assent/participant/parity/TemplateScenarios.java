@@ -1,0 +1,87 @@
+package io.assent.participant.parity;
+
+import static io.assent.participant.parity.Scenario.catching;
+import static io.assent.participant.parity.Scenario.fail;
+import static io.assent.participant.parity.Scenario.inside;
+import static io.assent.participant.parity.Scenario.steps;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Programmatic transactions. Each scenario also runs in a transaction that fails, which independent work survives. */
+final class TemplateScenarios {
+
+    private TemplateScenarios() {}
+
+    static List<Scenario> all() {
+        return List.of(
+                inside(
+                        "TransactionTemplate joins",
+                        shop -> shop.bean(TransactionTemplate.class).execute(status -> shop.add(1))),
+                inside(
+                        "TransactionTemplate sets rollback-only",
+                        shop -> shop.bean(TransactionTemplate.class).execute(status -> {
+                            status.setRollbackOnly();
+                            return shop.add(1);
+                        })),
+                inside(
+                        "TransactionTemplate with REQUIRES_NEW",
+                        shop -> betweenChanges(shop, () -> with(shop, PROPAGATION_REQUIRES_NEW, () -> log(shop)))),
+                inside(
+                        "TransactionTemplate with REQUIRES_NEW in a joined method",
+                        shop -> shop.required(() -> with(shop, PROPAGATION_REQUIRES_NEW, () -> log(shop)))),
+                inside(
+                        "TransactionTemplate with REQUIRES_NEW does not see the outer work",
+                        shop -> steps(() -> shop.add(1), () -> with(shop, PROPAGATION_REQUIRES_NEW, shop::quantity))),
+                inside(
+                        "a caught failure of a TransactionTemplate with REQUIRES_NEW",
+                        shop -> betweenChanges(shop, () -> catching(() -> failAfterLogging(shop)))),
+                inside(
+                        "TransactionTemplate with NOT_SUPPORTED",
+                        shop -> betweenChanges(shop, () -> with(shop, PROPAGATION_NOT_SUPPORTED, () -> log(shop)))),
+                inside(
+                        "a manager that is injected by its class begins REQUIRES_NEW",
+                        shop -> betweenChanges(shop, () -> logThroughManager(shop))));
+    }
+
+    /** The second change shows that work is part of the outer transaction again afterwards. */
+    private static Object betweenChanges(Shop shop, Callable<?> work) throws Exception {
+        return steps(() -> shop.add(1), work, () -> shop.add(2));
+    }
+
+    private static Object log(Shop shop) {
+        return shop.insert("log");
+    }
+
+    private static Object failAfterLogging(Shop shop) {
+        return with(
+                shop, PROPAGATION_REQUIRES_NEW, () -> steps(() -> log(shop), () -> fail(new IllegalStateException())));
+    }
+
+    private static Object logThroughManager(Shop shop) {
+        PlatformTransactionManager manager = shop.bean(JpaTransactionManager.class);
+        TransactionStatus status = manager.getTransaction(new DefaultTransactionDefinition(PROPAGATION_REQUIRES_NEW));
+        Object result = log(shop);
+        manager.commit(status);
+        return result;
+    }
+
+    private static Object with(Shop shop, int propagation, Callable<?> work) {
+        TransactionTemplate template = new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
+        template.setPropagationBehavior(propagation);
+        return template.execute(status -> {
+            try {
+                return work.call();
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
+            }
+        });
+    }
+}
