@@ -182,7 +182,7 @@ public final class BranchField {
         if (element instanceof StringItem name && Member.isParticipantId(name.get())) {
             return name;
         }
-        throw new MalformedBranchFieldException("a member is not a participant id", null);
+        throw new MalformedBranchFieldException("a member is not a valid participant ID", null);
     }
 
     private static BranchMember member(String participant, Parameters parameters) {
@@ -227,7 +227,8 @@ public final class BranchField {
                 && number.getAsLong() <= Integer.MAX_VALUE) {
             return (int) number.getAsLong();
         }
-        throw new MalformedBranchFieldException("the parameter " + key + " is not a number from " + least, null);
+        throw new MalformedBranchFieldException(
+                "the parameter " + key + " is not an integer of at least " + least, null);
     }
 
     private static List<Protocol> protocols(@Nullable String names) {
@@ -248,7 +249,7 @@ public final class BranchField {
             case "yes" -> Vote.YES;
             case "no" -> Vote.NO;
             case "read-only" -> Vote.READ_ONLY;
-            default -> throw new MalformedBranchFieldException("the vote is none of yes, no, read-only", null);
+            default -> throw new MalformedBranchFieldException("the vote is not one of yes, no or read-only", null);
         };
     }
 

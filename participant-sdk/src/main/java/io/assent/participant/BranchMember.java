@@ -16,7 +16,7 @@ public record BranchMember(Member member, int seen) {
 
     public BranchMember {
         if (seen < 1) {
-            throw new IllegalArgumentException("seen must be 1 or more, not " + seen);
+            throw new IllegalArgumentException("seen must be at least 1, but is " + seen);
         }
     }
 

@@ -134,7 +134,7 @@ public interface CoordinatorClient {
      */
     default KeysView keys(Deadline until) {
         throw new CoordinatorUnavailableException(
-                getClass().getName() + " does not ask for the keys of the coordinators: have it pass keys(...) on",
+                getClass().getName() + " does not fetch the coordinators' keys. Implement or delegate keys(Deadline).",
                 null);
     }
 }

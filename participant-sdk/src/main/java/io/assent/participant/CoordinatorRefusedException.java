@@ -19,7 +19,7 @@ public final class CoordinatorRefusedException extends TransactionSystemExceptio
      * @param problem the problem details of the response
      */
     public CoordinatorRefusedException(String request, int status, ProblemView problem) {
-        super("The coordinator refused " + request + " with status " + status + " (" + problem.type() + "): "
+        super("The coordinator rejected " + request + " with status " + status + " (" + problem.type() + "): "
                 + problem.detail());
         this.status = status;
         this.problem = problem;

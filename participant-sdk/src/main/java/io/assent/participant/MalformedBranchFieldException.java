@@ -6,6 +6,6 @@ import org.jspecify.annotations.Nullable;
 public final class MalformedBranchFieldException extends IllegalArgumentException {
 
     MalformedBranchFieldException(String why, @Nullable Throwable cause) {
-        super("Not a list of branches: " + why, cause);
+        super("Malformed list of branches: " + why, cause);
     }
 }

@@ -27,13 +27,13 @@ public final class OutcomeUnknownException extends TransactionSystemException {
      */
     public OutcomeUnknownException(
             TransactionId transaction, List<URI> coordinators, String why, @Nullable Throwable cause) {
-        super("The outcome of transaction " + transaction + " is not known: " + why + ". Ask GET "
+        super("The outcome of transaction " + transaction + " is unknown: " + why + ". Check the outcome with GET "
                 + String.join(
                         " or ",
                         askAt(transaction, coordinators).stream()
                                 .map(URI::toString)
                                 .toList())
-                + " before you repeat anything");
+                + " before you retry.");
         if (cause != null) {
             initCause(cause);
         }

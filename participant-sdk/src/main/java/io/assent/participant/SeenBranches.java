@@ -27,10 +27,11 @@ final class SeenBranches {
         BranchMember before = byParticipant.get(answer.participant());
         byParticipant.put(answer.participant(), before == null ? answer : merge(before, answer));
         if (before != null && !sameBranch(before.member(), answer.member())) {
-            return Optional.of("Two branches of the participant " + answer.participant() + " did the work");
+            return Optional.of("Two different branches of participant " + answer.participant()
+                    + " handled calls in this transaction");
         }
         return answer.member().vote() == Vote.NO
-                ? Optional.of("The participant " + answer.participant() + " rolled its branch back")
+                ? Optional.of("Participant " + answer.participant() + " rolled back its branch")
                 : Optional.empty();
     }
 

@@ -139,7 +139,7 @@ public final class TransactionContext {
     private void requireNotEnded() {
         if (ended) {
             throw new IllegalTransactionStateException("The transaction " + (id == null ? "" : id + " ")
-                    + "has ended for this thread: finish all work before the method that began it returns");
+                    + "has already ended. Finish all work before the method that began it returns.");
         }
     }
 
@@ -149,7 +149,7 @@ public final class TransactionContext {
             TransactionId known = id;
             if (known == null) {
                 if (begin == null) {
-                    throw new IllegalStateException("A received transaction has its id from the start");
+                    throw new IllegalStateException("A received transaction must already have an ID");
                 }
                 Deadline atLeast = Deadline.in(timeout);
                 known = begin.get();

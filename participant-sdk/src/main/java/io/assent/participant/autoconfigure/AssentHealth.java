@@ -58,7 +58,7 @@ final class AssentHealth implements HealthIndicator {
         boolean answer = contact.lastWord() != null && contact.trouble() == null;
         Health.Builder health = answer ? Health.up() : Health.unknown();
         health.withDetail(
-                "coordinators", answer ? "answer" : contact.trouble() == null ? "not asked yet" : "do not answer");
+                "coordinators", answer ? "available" : contact.trouble() == null ? "not contacted yet" : "unavailable");
         if (contact.lastAnswer() != null) {
             health.withDetail("lastAnswer", contact.lastAnswer().toString());
         }
@@ -80,7 +80,7 @@ final class AssentHealth implements HealthIndicator {
                 try {
                     coordinators.requireLeaders(Deadline.in(PATIENCE));
                 } catch (RuntimeException e) {
-                    LOG.debug("The coordinators do not answer", e);
+                    LOG.debug("The health check of the coordinators failed", e);
                 } finally {
                     asking.set(false);
                 }

@@ -34,7 +34,7 @@ public final class AssentHealthAutoConfiguration {
                         () -> Optional.ofNullable(branches.getIfAvailable()).map(Branches::longestInDoubt),
                         AssentHealth.FRESH)
                 : () -> Health.unknown()
-                        .withDetail("coordinators", "not known, because the application wraps the client")
+                        .withDetail("coordinators", "unknown, because the application provides its own client")
                         .build();
     }
 }

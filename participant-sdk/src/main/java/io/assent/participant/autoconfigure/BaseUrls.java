@@ -18,8 +18,8 @@ final class BaseUrls {
         String authority = url.getRawAuthority();
         if (url.getHost() == null && authority != null && authority.contains("_")) {
             throw new IllegalArgumentException(property + ": the host of " + url
-                    + " has an underscore in its name, which URLs do not allow. Give it another name, such as an alias"
-                    + " with a hyphen, or its address");
+                    + " contains an underscore, which is not valid in a URL. Use its IP address or another"
+                    + " name, such as an alias with a hyphen.");
         }
         boolean http = "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
         if (!http
@@ -27,8 +27,8 @@ final class BaseUrls {
                 || url.getRawUserInfo() != null
                 || url.getRawQuery() != null
                 || url.getRawFragment() != null) {
-            throw new IllegalArgumentException(
-                    property + ": " + url + " is not the base URL of " + service + ", as http://127.0.0.1:8081 is");
+            throw new IllegalArgumentException(property + ": " + url + " is not a valid base URL of " + service
+                    + ". Use a URL such as http://127.0.0.1:8081.");
         }
     }
 }

@@ -42,10 +42,10 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
             this.known = NOWHERE + BranchEndpoint.PATH;
         } else if (!listensOnLoopback()) {
             throw new StartupRefusedException(
-                    "Coordinators cannot know where to reach this participant: it listens on "
+                    "Unable to determine the URL of this participant, because the server listens on "
                             + (server.getAddress() == null ? "all addresses" : server.getAddress()) + ".",
-                    "Set assent.participant.url to a base URL at which they reach this instance, or"
-                            + " server.address=127.0.0.1 where everything runs on one machine.");
+                    "Set assent.participant.url to a base URL at which coordinators can reach this instance."
+                            + " If everything runs on one machine, set server.address=127.0.0.1 instead.");
         }
     }
 
@@ -57,13 +57,13 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
         }
         if (path.isEmpty()) {
             throw new StartupRefusedException(
-                    "Coordinators would not find this participant: assent.participant.url=" + url
+                    "Coordinators would be unable to reach this participant: assent.participant.url=" + url
                             + " lacks the context path " + contextPath() + " of the application.",
                     "Set assent.participant.url=" + withoutEnd(url.toString()) + contextPath() + ".");
         }
         LOG.warn(
-                "assent.participant.url={} does not end in the context path {} of this application: coordinators reach it"
-                        + " only where a proxy maps one to the other",
+                "assent.participant.url={} does not end with the application's context path {}. Coordinators"
+                        + " can reach this participant only if a proxy rewrites the path.",
                 url,
                 contextPath());
     }
@@ -110,8 +110,9 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     String get() {
         String url = known;
         if (url == null) {
-            throw new IllegalStateException("The URL of this participant is not known before its web server runs: set"
-                    + " assent.participant.url where there is none");
+            throw new IllegalStateException(
+                    "The URL of this participant is unknown until its web server has started. If there is no"
+                            + " embedded web server, set assent.participant.url.");
         }
         return url;
     }

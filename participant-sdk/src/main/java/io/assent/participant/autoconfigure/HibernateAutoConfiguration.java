@@ -41,9 +41,10 @@ public final class HibernateAutoConfiguration {
             }
             if (properties.secondLevelCache() == SecondLevelCache.REFUSE) {
                 throw new StartupRefusedException(
-                        "Hibernate's second-level or query cache would show work before the outcome of its distributed"
-                                + " transaction is known.",
-                        "Switch it off (spring.jpa.properties.hibernate.cache.use_second_level_cache=false), or set"
+                        "Hibernate's second-level or query cache would expose changes before their"
+                                + " distributed transaction has committed.",
+                        "Disable the cache"
+                                + " (spring.jpa.properties.hibernate.cache.use_second_level_cache=false), or set"
                                 + " assent.participant.second-level-cache=evict.");
             }
             branchWork.afterWork(

@@ -91,7 +91,7 @@ public final class InitiatorAutoConfiguration {
             try {
                 coordinators.cluster(Deadline.in(properties.initiator().requestTimeout()));
             } catch (RuntimeException e) {
-                LOG.info("No coordinator answers yet: {}", e.getMessage());
+                LOG.info("No coordinator is available yet: {}", e.getMessage());
             }
         });
     }

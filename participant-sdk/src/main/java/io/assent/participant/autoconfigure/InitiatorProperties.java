@@ -10,12 +10,12 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * How a service finds and talks to the coordinators.
+ * Configuration properties for a service's connection to the coordinators.
  *
- * @param coordinators Base URLs of the coordinators, such as http://127.0.0.1:8081. Any of them will do; all of them
- *     survive more.
- * @param security How a service and the coordinators trust each other.
- * @param initiator How transactions begin.
+ * @param coordinators Base URLs of the coordinators, such as http://127.0.0.1:8081. One is sufficient, but list all of
+ *     them so that the service tolerates node failures.
+ * @param security Authentication between the service and the coordinators.
+ * @param initiator Timeouts for transactions and for requests to the coordinators.
  */
 @ConfigurationProperties("assent")
 public record InitiatorProperties(
@@ -27,34 +27,36 @@ public record InitiatorProperties(
     private static final Duration LEAST_REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
     /**
-     * Checks the URLs.
+     * Validates the properties.
      *
-     * @throws IllegalArgumentException when one is missing or wrong
+     * @throws IllegalArgumentException if a value is invalid
      */
     public InitiatorProperties {
         if (coordinators.isEmpty()) {
-            throw new IllegalArgumentException("assent.coordinators is not set: name the base URL of every coordinator,"
-                    + " as in assent.coordinators=http://127.0.0.1:8081,http://127.0.0.1:8082");
+            throw new IllegalArgumentException(
+                    "assent.coordinators is not set. List the base URL of every coordinator, for example"
+                            + " assent.coordinators=http://127.0.0.1:8081,http://127.0.0.1:8082");
         }
         coordinators.forEach(url -> BaseUrls.check("assent.coordinators", url, "a coordinator"));
         coordinators = List.copyOf(coordinators);
     }
 
     /**
-     * How a service and the coordinators trust each other.
+     * Properties for authentication between a service and the coordinators.
      *
-     * @param secret Shared secret, at least 32 characters. A participant expects it from coordinators and peers. Without
-     *     client-secret, it is also sent to the coordinators as a bearer token.
-     * @param secretFile File that holds the shared secret, which is reloaded when it changes. During a rotation it holds
-     *     two values separated by white space: both are accepted, and the first is sent.
-     * @param clientSecret Secret of this service, at least 32 characters, which identifies it as one of the coordinators'
-     *     assent.security.clients. Together with the shared secret, it implies require-signature.
-     * @param clientSecretFile File that holds the client secret, which is reloaded when it changes.
-     * @param sslBundle SSL bundle (spring.ssl.bundle.*) for connections to coordinators and peers. Default: the
-     *     authorities that the JVM trusts.
-     * @param requireSignature Whether a participant accepts messages only if a coordinator has signed them for its ID and
-     *     endpoint. The keys are fetched from assent.coordinators.
-     * @param open Whether everybody may send messages to a participant that is reachable from other hosts and has no secret.
+     * @param secret Shared secret, at least 32 characters. A participant requires it from coordinators and peers.
+     *     Without client-secret, it is also sent to the coordinators as a bearer token.
+     * @param secretFile File that contains the shared secret. It is reloaded when it changes. During a rotation it
+     *     contains two values separated by whitespace: both are accepted, and the first is sent.
+     * @param clientSecret Secret of this service, at least 32 characters, which identifies it as one of the
+     *     coordinators' assent.security.clients. Together with the shared secret, it implies require-signature.
+     * @param clientSecretFile File that contains the client secret. It is reloaded when it changes.
+     * @param sslBundle SSL bundle (spring.ssl.bundle.*) for connections to coordinators and peers. Defaults to the
+     *     JVM's trust store.
+     * @param requireSignature Whether a participant accepts messages only if a coordinator has signed them for its ID
+     *     and endpoint. The keys are fetched from assent.coordinators.
+     * @param open Whether a participant that is reachable from other hosts may start without authentication. Any client
+     *     could then commit or roll back its branches.
      */
     public record Security(
             @Nullable String secret,
@@ -66,9 +68,9 @@ public record InitiatorProperties(
             @DefaultValue("false") boolean open) {
 
         /**
-         * Checks the length.
+         * Validates the properties.
          *
-         * @throws IllegalArgumentException when it is too short
+         * @throws IllegalArgumentException if a value is invalid
          */
         public Security {
             check(secret, "assent.security.secret");
@@ -78,11 +80,11 @@ public record InitiatorProperties(
         private static void check(@Nullable String secret, String name) {
             if (secret != null && secret.length() < LEAST_SECRET) {
                 throw new IllegalArgumentException(
-                        name + " is too short: it needs at least " + LEAST_SECRET + " characters");
+                        name + " is too short. It must have at least " + LEAST_SECRET + " characters");
             }
         }
 
-        /** Never shows a secret. */
+        /** Returns the properties with the secrets masked. */
         @Override
         public String toString() {
             return "Security[secret=" + (secret == null ? "unset" : "hidden") + ", secretFile=" + secretFile
@@ -93,11 +95,11 @@ public record InitiatorProperties(
     }
 
     /**
-     * How transactions begin.
+     * Properties for transactions and for requests to the coordinators.
      *
-     * @param timeout Time-out of transactions that name none, 100 ms to 24 h.
-     * @param connectTimeout How long a connection to a coordinator may take to be made.
-     * @param requestTimeout How long the answer of one coordinator may take before the next one is asked, at least 8 s.
+     * @param timeout Default transaction timeout, between 100ms and 24h.
+     * @param connectTimeout Timeout for connecting to a coordinator.
+     * @param requestTimeout Time to wait for a coordinator's response before trying the next coordinator. At least 8s.
      */
     public record Initiator(
             @DefaultValue("30s") Duration timeout,
@@ -105,21 +107,24 @@ public record InitiatorProperties(
             @DefaultValue("10s") Duration requestTimeout) {
 
         /**
-         * Checks the ranges.
+         * Validates the properties.
          *
-         * @throws IllegalArgumentException when one is left
+         * @throws IllegalArgumentException if a value is invalid
          */
         public Initiator {
             if (timeout.compareTo(TransactionSettings.SHORTEST) < 0
                     || timeout.compareTo(TransactionSettings.LONGEST) > 0) {
-                throw new IllegalArgumentException("assent.initiator.timeout is from 100 ms to 24 h, not " + timeout);
+                throw new IllegalArgumentException(
+                        "assent.initiator.timeout must be between 100ms and 24h, but is " + timeout);
             }
             if (connectTimeout.isNegative() || connectTimeout.isZero()) {
-                throw new IllegalArgumentException("assent.initiator.connect-timeout must be more than nothing");
+                throw new IllegalArgumentException(
+                        "assent.initiator.connect-timeout must be positive, but is " + connectTimeout);
             }
             if (requestTimeout.compareTo(LEAST_REQUEST_TIMEOUT) < 0) {
-                throw new IllegalArgumentException("assent.initiator.request-timeout must be at least 8 s, because a"
-                        + " coordinator may take as long for an answer that is no failure; it is " + requestTimeout);
+                throw new IllegalArgumentException(
+                        "assent.initiator.request-timeout must be at least 8s, because a healthy coordinator may"
+                                + " take that long to respond. It is " + requestTimeout);
             }
         }
     }

@@ -67,9 +67,10 @@ public final class ParticipantAutoConfiguration {
                 && !security.guardsEndpoint()
                 && !initiator.security().open()) {
             throw new StartupRefusedException(
-                    "This participant is reachable from other hosts, and everybody could decide over its branches.",
-                    "Set assent.security.require-signature=true, or assent.security.secret to the secret of the cluster,"
-                            + " or assent.security.open=true where the network is closed.");
+                    "This participant is reachable from other hosts, and any of them could commit or roll"
+                            + " back its branches.",
+                    "Set assent.security.require-signature=true, or set assent.security.secret to the"
+                            + " cluster's secret. On a trusted network, set assent.security.open=true instead.");
         }
         return url;
     }

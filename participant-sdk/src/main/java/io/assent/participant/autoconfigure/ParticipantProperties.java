@@ -10,35 +10,38 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * How this service takes part in distributed transactions.
+ * Configuration properties for a service that takes part in distributed transactions.
  *
- * @param id Participant id: names the database for good, in every transaction and in the database itself. 1 to 64
- *     letters, digits and ._-
- * @param url Base URL at which coordinators reach this instance. Default: http://[server.address]:[port] when that is a
- *     loopback address; otherwise it must be set.
- * @param fallbackUrl Base URL, usually of a load balancer, at which they reach any instance when this one is gone.
- * @param aliases Further base URLs under which coordinators reach this instance, such as a previous value of url.
+ * @param id Participant ID, which identifies the service's database: 1 to 64 letters, digits, dots, hyphens or
+ *     underscores. It is stored in the database, so do not change it after the first start.
+ * @param url Base URL at which coordinators reach this instance. Required unless server.address is a loopback address,
+ *     in which case it defaults to http://[server.address]:[port].
+ * @param fallbackUrl Base URL, usually of a load balancer, at which coordinators reach another instance if this one is
+ *     unavailable.
+ * @param aliases Additional base URLs at which coordinators reach this instance, such as a previous value of url.
  *     Signatures for these URLs are accepted too.
- * @param dataSource Bean name of the data source of the database; the primary one by default.
- * @param schema What is done at start about the participant's tables in its database: create, validate or none.
- * @param connections How many branches may be live or in doubt at once, each with a connection of its own. Default: the
- *     size of the application's connection pool.
- * @param secondLevelCache What is done about a second-level or query cache of Hibernate, which shows work before the
- *     outcome is known: refuse to start, or evict it at the end of every unit of work and of every branch.
- * @param peers Whether other members of a THREE_PHASE transaction may ask this one what it knows, and are asked, when no
- *     coordinator can be reached. Whoever answers decides over money, so all members must be trusted, and the secret set.
- * @param directVotes Whether votes in a PAXOS_COMMIT transaction also go straight to its acceptors, which are coordinators'
- *     nodes. Otherwise their leader passes them on, which takes one message delay more.
- * @param directVoteTimeout How long an acceptor may take to accept a direct vote before the vote is also sent to the
+ * @param dataSource Bean name of the participant's data source. Defaults to the primary data source.
+ * @param schema How the participant's tables are initialized at startup: create, validate or none.
+ * @param connections Maximum number of branches that are active or in doubt at the same time. Each uses its own
+ *     connection. Defaults to the size of the application's connection pool.
+ * @param secondLevelCache How to handle Hibernate's second-level and query caches, which would expose uncommitted
+ *     changes. With refuse, the service fails to start. With evict, the caches are cleared after every unit of work and
+ *     every branch.
+ * @param peers Whether the participants of a THREE_PHASE transaction query each other for the outcome when no
+ *     coordinator is reachable. A peer's response can commit or roll back a branch, so enable this only if all
+ *     participants are trusted and the shared secret is set.
+ * @param directVotes Whether votes in a PAXOS_COMMIT transaction are also sent directly to the acceptors, which run on
+ *     coordinator nodes. Otherwise the leader forwards them, which adds one message delay.
+ * @param directVoteTimeout Time to wait for an acceptor to accept a direct vote before the vote is also sent to the
  *     remaining acceptors.
- * @param databaseTimeout Time limit of each XA call and of the SDK's own statements. A statement of the application in a
- *     branch may take until the transaction's deadline plus this limit.
+ * @param databaseTimeout Timeout for each XA call and for the SDK's own statements. An application statement in a
+ *     branch may run until the transaction's deadline plus this timeout.
  * @param bypassWrappers Whether to start although branches would bypass a data source wrapper or a pool subclass that
  *     the SDK cannot intercept. Enable it only if the wrapper selects no tenant, schema or role.
  * @param checkUnsavedEntities Whether a transaction aborts if its initiating method modifies a JPA entity outside a
  *     local transaction and never saves it.
- * @param drain How long a shutdown waits for branches to be decided.
- * @param lookup How a prepared branch asks for its outcome.
+ * @param drain Time that a shutdown waits for open branches to be decided.
+ * @param lookup Intervals at which the outcomes of in-doubt branches are looked up.
  */
 @ConfigurationProperties("assent.participant")
 public record ParticipantProperties(
@@ -59,30 +62,32 @@ public record ParticipantProperties(
         @DefaultValue("10s") Duration drain,
         @DefaultValue Lookup lookup) {
 
-    /** What is done about a cache that Hibernate fills before the outcome is known. */
+    /** Strategy for Hibernate's caches, which are updated before the outcome of a transaction is known. */
     public enum SecondLevelCache {
-        /** The service does not start. */
+        /** Fail to start if a cache is enabled. */
         REFUSE,
-        /** It is emptied again and again. */
+        /** Clear the caches after every unit of work and every branch. */
         EVICT
     }
 
     /**
-     * Checks ranges and forms.
+     * Validates the properties.
      *
-     * @throws IllegalArgumentException when one is wrong
+     * @throws IllegalArgumentException if a value is invalid
      */
     public ParticipantProperties {
         if (!Member.isParticipantId(id)) {
-            throw new IllegalArgumentException("assent.participant.id must be 1 to 64 letters, digits, dots, hyphens or"
-                    + " underscores, not \"" + id + "\"");
+            throw new IllegalArgumentException(
+                    "assent.participant.id must be 1 to 64 letters, digits, dots, hyphens or underscores, but is \""
+                            + id + "\"");
         }
         check("url", url);
         check("fallback-url", fallbackUrl);
         aliases = List.copyOf(aliases);
         aliases.forEach(alias -> check("aliases", alias));
         if (connections != null && connections < 1) {
-            throw new IllegalArgumentException("assent.participant.connections must be 1 or more, not " + connections);
+            throw new IllegalArgumentException(
+                    "assent.participant.connections must be at least 1, but is " + connections);
         }
         if (databaseTimeout.compareTo(Duration.ofSeconds(2)) < 0) {
             throw new IllegalArgumentException(
@@ -94,7 +99,7 @@ public record ParticipantProperties(
                     "assent.participant.direct-vote-timeout must be at least 1ms. It is " + directVoteTimeout);
         }
         if (drain.isNegative()) {
-            throw new IllegalArgumentException("assent.participant.drain must not be negative: " + drain);
+            throw new IllegalArgumentException("assent.participant.drain must not be negative, but is " + drain);
         }
     }
 
@@ -105,11 +110,11 @@ public record ParticipantProperties(
     }
 
     /**
-     * How a prepared branch asks for its outcome.
+     * Properties for looking up the outcomes of in-doubt branches.
      *
-     * @param after How long a branch is in doubt before it asks for the first time.
-     * @param longest The longest pause between its questions; each pause is twice the one before.
-     * @param scan The pause between two listings of what the database holds prepared.
+     * @param after Time that a branch is in doubt before its outcome is first looked up.
+     * @param longest Maximum interval between lookups. The interval doubles after each lookup.
+     * @param scan Interval between scans of the database for prepared branches.
      */
     public record Lookup(
             @DefaultValue("2s") Duration after,
@@ -117,14 +122,16 @@ public record ParticipantProperties(
             @DefaultValue("30s") Duration scan) {
 
         /**
-         * Checks the ranges.
+         * Validates the properties.
          *
-         * @throws IllegalArgumentException when one is left
+         * @throws IllegalArgumentException if a value is invalid
          */
         public Lookup {
             if (after.toMillis() < 1 || longest.compareTo(after) < 0 || scan.toMillis() < 1) {
-                throw new IllegalArgumentException("assent.participant.lookup: after and scan must be at least 1 ms and"
-                        + " longest not less than after; they are " + after + ", " + scan + ", " + longest);
+                throw new IllegalArgumentException(
+                        "assent.participant.lookup: after and scan must be at least 1ms, and longest must not be"
+                                + " less than after. The values are after=" + after + ", scan=" + scan + ", longest="
+                                + longest);
             }
         }
     }

@@ -23,8 +23,9 @@ final class AbortExplanation {
 
     private static final Logger LOG = LoggerFactory.getLogger(AbortExplanation.class);
 
-    private static final String REMEDY = "Have gateways pass on response headers that begin with Assent-, and keep the"
-            + " HTTP client from following redirects and repeating calls by itself";
+    private static final String REMEDY =
+            "Configure gateways to forward response headers that begin with Assent-, and disable automatic redirects"
+                    + " and retries in the HTTP client";
 
     /** Long enough for one response, but short, because reporting the abort waits for the explanation. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -61,7 +62,7 @@ final class AbortExplanation {
                     .map(hidden -> new AbortReason(reason.code(), hidden, reason.message()))
                     .orElse(reason);
         } catch (RuntimeException e) {
-            LOG.debug("Which branch was not seen is not known: transaction={}", transaction, e);
+            LOG.debug("Failed to identify the unreported branch: transaction={}", transaction, e);
             return reason;
         }
     }
@@ -83,15 +84,17 @@ final class AbortExplanation {
         BranchMember member = find(seen, branch);
         if (member == null) {
             return reason.code() == AbortReason.Code.BRANCH_MISMATCH
-                    ? branch + " worked in this transaction and its answer did not tell: something between drops the"
-                            + " header " + Headers.BRANCH + ", or the client followed a redirect or repeated the call. "
+                    ? branch + " took part in this transaction, but no response reported its branch. Either a proxy"
+                            + " removes the header " + Headers.BRANCH
+                            + ", or the client followed a redirect or retried the call. "
                             + REMEDY
                     : null;
         }
         Integer calls = member.member().calls();
         return calls != null && calls > member.seen()
-                ? branch + " executed " + calls + " calls, and the answers of " + member.seen()
-                        + " were seen: the HTTP client, or something between, repeated a call or lost an answer. "
+                ? branch + " executed " + calls + " calls, but the initiator received responses to only "
+                        + member.seen()
+                        + ". The HTTP client or a proxy retried a call or lost a response. "
                         + REMEDY
                 : null;
     }

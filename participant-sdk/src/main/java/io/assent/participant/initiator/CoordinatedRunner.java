@@ -135,8 +135,9 @@ final class CoordinatedRunner implements TransactionRunner {
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw new IllegalTransactionStateException("The distributed transaction " + settings.name()
-                    + " would begin inside a local transaction, whose work would stay outside of it:"
-                    + " put @Transactional on the methods inside, not around");
+                    + " would begin inside a local transaction, whose changes would commit independently."
+                    + " Remove @Transactional from the callers, and put it on this method or on the methods"
+                    + " that it calls.");
         }
     }
 

@@ -98,8 +98,8 @@ public final class DistributedTransactions {
     public <T extends @Nullable Object> T run(TransactionSettings settings, @Nullable IdempotencyKey key, Work<T> work)
             throws Throwable {
         if (settings.propagation() == Propagation.MANDATORY && TransactionContext.current() == null) {
-            throw new IllegalTransactionStateException("No transaction in the thread or in the request, and "
-                    + settings.name() + " must run in one (propagation MANDATORY)");
+            throw new IllegalTransactionStateException("No existing distributed transaction found for "
+                    + settings.name() + ", which has propagation MANDATORY");
         }
         return runner.run(settings, key, work);
     }

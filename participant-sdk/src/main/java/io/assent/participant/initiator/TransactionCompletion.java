@@ -148,7 +148,7 @@ final class TransactionCompletion {
         try {
             context.workedLocally(local.prepare(context));
         } catch (RuntimeException e) {
-            LOG.warn("The service's own branch could not be prepared, transaction={}", context.idIfBegun(), e);
+            LOG.warn("Failed to prepare the initiator's own branch: transaction={}", context.idIfBegun(), e);
             context.setRollbackOnly(new AbortReason(
                     AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
         }
@@ -170,7 +170,7 @@ final class TransactionCompletion {
             // An earlier attempt may have succeeded although its response was lost. Only the outcome shows whether it
             // did.
             Outcome outcome =
-                    coordinators.abort(transaction, "the commit request was refused", context.commitMembers(), until);
+                    coordinators.abort(transaction, "the commit request was rejected", context.commitMembers(), until);
             if (outcome == Outcome.ABORTED) {
                 status = TransactionSynchronization.STATUS_ROLLED_BACK;
                 local.rollBack(context);
@@ -198,7 +198,7 @@ final class TransactionCompletion {
             throw mixed(
                     transaction.id(),
                     Outcome.ABORTED.name().equals(transaction.outcome()) ? "aborted" : "committed",
-                    "but some branches ended otherwise, an operator must look: " + open);
+                    "but some branches have a different outcome and need an operator's attention: " + open);
         }
     }
 
@@ -218,8 +218,10 @@ final class TransactionCompletion {
         return mixed(
                 transaction.toString(),
                 "committed",
-                "because somebody else asked" + named + ", and work was done in " + worked
-                        + ". An operator must compare their data; give the role INITIATOR to fewer services");
+                "because another client requested the commit" + named
+                        + ", while the initiator's calls created branches in " + worked
+                        + ". An operator must reconcile their data. Grant the INITIATOR role only to services"
+                        + " that need it.");
     }
 
     private static RuntimeException mixed(String transaction, String outcome, String how) {
@@ -234,7 +236,7 @@ final class TransactionCompletion {
         try {
             local.rollBack(context);
         } catch (RuntimeException e) {
-            LOG.warn("The service's own branch could not be rolled back now, transaction={}", context.idIfBegun(), e);
+            LOG.warn("Failed to roll back the initiator's own branch: transaction={}", context.idIfBegun(), e);
         }
         context.end();
         context.idIfBegun().ifPresent(transaction -> {
@@ -244,7 +246,10 @@ final class TransactionCompletion {
                         "abort",
                         () -> coordinators.abort(transaction, message, context.commitMembers(), context.deadline()));
             } catch (RuntimeException e) {
-                LOG.warn("Abort could not be asked for, the deadline will do it: transaction={}", transaction, e);
+                LOG.warn(
+                        "The abort request failed. The transaction will abort when it times out: transaction={}",
+                        transaction,
+                        e);
             }
             if (outcome == Outcome.COMMITTED) {
                 throw committedByAnother(transaction, null);

@@ -37,7 +37,8 @@ public record TransactionSettings(
      */
     public TransactionSettings {
         if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
-            throw new IllegalArgumentException("The timeout of a transaction is from 100 ms to 24 h, not " + timeout);
+            throw new IllegalArgumentException(
+                    "The transaction timeout must be between 100ms and 24h, but is " + timeout);
         }
         name = name.length() > NAME_LIMIT ? name.substring(name.length() - NAME_LIMIT) : name;
     }

@@ -93,7 +93,7 @@ class AssentHealthTest {
 
         Health well = health(client, A_DAY).health();
         assertThat(well.getStatus()).isEqualTo(Status.UP);
-        assertThat(well.getDetails()).containsEntry("coordinators", "answer").containsKey("lastAnswer");
+        assertThat(well.getDetails()).containsEntry("coordinators", "available").containsKey("lastAnswer");
 
         server.stubFor(any(anyUrl()).willReturn(aResponse().withStatus(503)));
         assertThatThrownBy(() -> begin(client)).isInstanceOf(CoordinatorUnavailableException.class);
@@ -101,7 +101,7 @@ class AssentHealthTest {
         Health ill = health(client, A_DAY).health();
         assertThat(ill.getStatus()).isEqualTo(Status.UNKNOWN);
         assertThat(ill.getDetails())
-                .containsEntry("coordinators", "do not answer")
+                .containsEntry("coordinators", "unavailable")
                 .containsEntry("lastAnswer", well.getDetails().get("lastAnswer"));
         assertThat(ill.getDetails().get("trouble")).asString().contains(server.baseUrl(), "503");
         assertThat(server.getAllServeEvents())
@@ -126,7 +126,7 @@ class AssentHealthTest {
         AssentHealth health = health(client(), Duration.ZERO);
         isLedBy("null");
 
-        assertThat(health.health().getDetails()).containsEntry("coordinators", "not asked yet");
+        assertThat(health.health().getDetails()).containsEntry("coordinators", "not contacted yet");
         await().untilAsserted(() -> assertThat(health.health().getDetails().get("trouble"))
                 .asString()
                 .contains("no leader"));

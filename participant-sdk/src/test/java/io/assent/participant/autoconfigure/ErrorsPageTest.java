@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/developing/errors.md} knows every exception of the SDK and every refusal to start. */
+/** {@code docs/developing/errors.md} lists every exception and startup failure. */
 class ErrorsPageTest {
 
     private static final Path SOURCES = Path.of("src/main/java/io/assent/participant");
 
-    /** The first words of a refusal, up to what differs from case to case. */
+    /** Matches the constant beginning of a startup failure's description. */
     private static final Pattern REFUSAL = Pattern.compile("new StartupRefusedException\\(\\s*\"([^\"\\\\]+)");
 
     private static String page() throws IOException {

@@ -211,15 +211,15 @@ class InitiatorAutoConfigurationTest {
             value = {
                 "assent.coordinators= | assent.coordinators is not set",
                 "assent.coordinators=127.0.0.1:8081 | 127.0.0.1:8081",
-                "assent.coordinators=http://node_1:8081 | http://node_1:8081 has an underscore",
-                "assent.coordinators=ftp://127.0.0.1 | not the base URL of a coordinator",
-                "assent.coordinators=http://user@127.0.0.1 | not the base URL of a coordinator",
-                "assent.coordinators=http://127.0.0.1?x=y | not the base URL of a coordinator",
+                "assent.coordinators=http://node_1:8081 | http://node_1:8081 contains an underscore",
+                "assent.coordinators=ftp://127.0.0.1 | not a valid base URL of a coordinator",
+                "assent.coordinators=http://user@127.0.0.1 | not a valid base URL of a coordinator",
+                "assent.coordinators=http://127.0.0.1?x=y | not a valid base URL of a coordinator",
                 "assent.security.secret=short | at least 32 characters",
                 "assent.security.client-secret=short | assent.security.client-secret is too short",
-                "assent.initiator.timeout=1ms | from 100 ms to 24 h",
-                "assent.initiator.connect-timeout=0s | must be more than nothing",
-                "assent.initiator.request-timeout=1s | at least 8 s"
+                "assent.initiator.timeout=1ms | between 100ms and 24h",
+                "assent.initiator.connect-timeout=0s | must be positive",
+                "assent.initiator.request-timeout=1s | at least 8s"
             })
     void wrongSettingStopsTheStartWithASentence(String setting, String sentence) {
         configured()

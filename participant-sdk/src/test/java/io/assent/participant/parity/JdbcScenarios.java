@@ -37,7 +37,7 @@ final class JdbcScenarios {
         return List.of(
                 inside("a query sees the work", shop -> steps(() -> shop.add(5), shop::quantity)),
                 inside("a statement in the outer method", shop -> shop.jdbc().update("UPDATE item SET quantity = 1"))
-                        .differs(INITIATOR, Difference.WRITE_OUTSIDE_TRANSACTION, "would commit by itself", "a=10"),
+                        .differs(INITIATOR, Difference.WRITE_OUTSIDE_TRANSACTION, "would commit independently", "a=10"),
                 inside(
                         "a batch",
                         shop -> shop.required(() -> shop.jdbc()

@@ -69,12 +69,12 @@ final class SpringScenarios {
                                 (shop, tx) -> tx.run(() -> steps(() -> shop.add(5), () ->
                                                 (Object) CompletableFuture.failedFuture(new IllegalStateException())))
                                         instanceof Future)
-                        .differs(BRANCH, Difference.LATE_RESULT, "whose value comes later", "a=10"),
+                        .differs(BRANCH, Difference.LATE_RESULT, "completes asynchronously", "a=10"),
                 around(
                                 "an unfinished future",
                                 (shop, tx) -> tx.run(() -> steps(() -> shop.add(5), () -> new FutureTask<>(() -> 0)))
                                         instanceof Future)
-                        .differs(BRANCH, Difference.LATE_RESULT, "whose value comes later", "a=10")
+                        .differs(BRANCH, Difference.LATE_RESULT, "completes asynchronously", "a=10")
                         .differs(INITIATOR, Difference.LATE_RESULT, "before its work was done", "a=10"));
     }
 

@@ -165,7 +165,7 @@ class SecuredClusterIT {
                                 && line.contains("status=\"200\"")
                                 && line.contains("uri=\"/v1/acceptor/votes\"")));
         for (Server bank : cluster.banks) {
-            assertThat(Files.readString(bank.log())).doesNotContain("An acceptor took no votes");
+            assertThat(Files.readString(bank.log())).doesNotContain("An acceptor is unavailable");
         }
     }
 

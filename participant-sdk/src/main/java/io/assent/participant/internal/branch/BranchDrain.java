@@ -54,7 +54,7 @@ public final class BranchDrain implements SmartLifecycle {
         long prepared = branches.prepared();
         if (prepared > 0) {
             LOG.warn(
-                    "{} branches are prepared and not decided; they are looked up when this participant starts again",
+                    "Shutting down with {} branches in doubt. Their outcomes will be looked up at the next startup.",
                     prepared);
         }
         running = false;

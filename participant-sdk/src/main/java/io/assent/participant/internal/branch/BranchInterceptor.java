@@ -48,8 +48,8 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
         BranchWork branchWork = units.branchWork()
                 .orElseThrow(() -> new WorkOutsideBranchException(
-                        method.name() + " is annotated with @Branch, and this service has no participant id: set"
-                                + " assent.participant.id"));
+                        method.name() + " is annotated with @Branch, but this service has no participant ID. Set"
+                                + " assent.participant.id."));
         units.endCompletedUnit();
         if (units.active().isPresent()) {
             return method.invoke(invocation, () -> {});
@@ -69,22 +69,22 @@ public final class BranchInterceptor implements MethodInterceptor {
                     ProblemType.TRANSACTION_REQUIRED,
                     null,
                     method.name()
-                            + " works only in a distributed transaction: send the Assent-Transaction header, as a client"
-                            + " configured by Assent does inside @DistributedTransactional");
+                            + " requires a distributed transaction, but the request has no Assent-Transaction"
+                            + " header. Call it from a @DistributedTransactional method, with an HTTP client"
+                            + " that the SDK has configured.");
         }
     }
 
     private static void refuseOutOfPlace(UnitsOfWork units, TransactionContext context, BranchMethod method) {
         if (!units.mayWork(context)) {
-            throw new WorkOutsideBranchException(
-                    method.name() + " was called on another thread than the one that serves"
-                            + " the request: the transaction travels there, its branch does not");
+            throw new WorkOutsideBranchException(method.name()
+                    + " was called on another thread. The transaction is propagated to other threads, but its"
+                    + " branch is not. Call the method on the thread that handles the request.");
         }
         if (units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive()) {
-            throw new IllegalTransactionStateException(
-                    method.name() + " is annotated with @Branch and was called inside"
-                            + " a local transaction, whose work would stay outside of the branch: remove @Transactional from"
-                            + " its callers");
+            throw new IllegalTransactionStateException(method.name()
+                    + " is annotated with @Branch and was called inside a local transaction, whose changes"
+                    + " would commit outside the branch. Remove @Transactional from its callers.");
         }
     }
 
@@ -124,7 +124,7 @@ public final class BranchInterceptor implements MethodInterceptor {
         if (!alive && unit.isCompletedWell()) {
             throw Refusals.over(
                     unit.branch().transaction(),
-                    "Its branch here was rolled back while it worked"
+                    "The branch was rolled back while the method was running"
                             + context.rollbackOnlyReason()
                                     .map(why -> " (" + why.message() + ")")
                                     .orElse(""));

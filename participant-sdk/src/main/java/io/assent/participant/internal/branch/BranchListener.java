@@ -59,11 +59,12 @@ public final class BranchListener implements TransactionExecutionListener {
             throw new WorkOutsideBranchException(
                     units.branchWork().isPresent()
                             ? "A transaction of \"" + name
-                                    + "\" would begin inside a distributed transaction and outside of its"
-                                    + " branch: annotate the method with @Branch, or make it read-only"
+                                    + "\" would begin inside a distributed transaction but outside its branch."
+                                    + " Annotate the method with @Branch, or make it read-only."
                             : "A transaction of \"" + name
-                                    + "\" would begin inside a distributed transaction, and this service"
-                                    + " has no participant id: set assent.participant.id, or make it read-only");
+                                    + "\" would begin inside a distributed transaction, but this service has"
+                                    + " no participant ID. Set assent.participant.id, or make the transaction"
+                                    + " read-only.");
         }
     }
 
@@ -75,8 +76,9 @@ public final class BranchListener implements TransactionExecutionListener {
     private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
         boolean foreign = unit.manager() != manager && !transaction.isReadOnly();
         if (foreign) {
-            throw new WorkOutsideBranchException("A transaction of \"" + name + "\" inside a branch would commit by"
-                    + " itself: the branch works with another transaction manager. Call it before or after the branch");
+            throw new WorkOutsideBranchException("A transaction of \"" + name
+                    + "\" inside a branch would commit independently, because the branch uses another transaction"
+                    + " manager. Run it before or after the branch.");
         }
         if (!unit.hasStarted() && !unit.isSuspended()) {
             refuseWithoutSynchronization();
@@ -88,8 +90,8 @@ public final class BranchListener implements TransactionExecutionListener {
         if (manager instanceof AbstractPlatformTransactionManager settings
                 && settings.getTransactionSynchronization()
                         == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
-            throw new IllegalStateException("The transaction manager \"" + name + "\" has transaction synchronization"
-                    + " switched off, without which it cannot work in a branch");
+            throw new IllegalStateException("The transaction manager \"" + name
+                    + "\" has transaction synchronization disabled. Enable it, because branches require it.");
         }
     }
 
@@ -139,7 +141,7 @@ public final class BranchListener implements TransactionExecutionListener {
     }
 
     private BranchWork open() {
-        return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit needs a participant"));
+        return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit of work requires a participant"));
     }
 
     /** Tracks the life cycle of the unit's own Spring transaction. */

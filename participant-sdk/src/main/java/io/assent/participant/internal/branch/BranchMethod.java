@@ -53,7 +53,7 @@ record BranchMethod(
         Branch own = AnnotatedElementUtils.findMergedAnnotation(method, Branch.class);
         Branch branch = own != null ? own : AnnotatedElementUtils.findMergedAnnotation(type, Branch.class);
         if (branch == null) {
-            throw new IllegalStateException("No @Branch at " + method);
+            throw new IllegalStateException("No @Branch annotation found on " + method);
         }
         TransactionDefinition declared =
                 Objects.requireNonNullElseGet(spring.declared(method, type), DefaultTransactionAttribute::new);

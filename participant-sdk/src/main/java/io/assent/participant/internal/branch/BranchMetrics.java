@@ -29,11 +29,11 @@ public final class BranchMetrics implements MeterBinder {
     public void bindTo(MeterRegistry registry) {
         Tags tags = Tags.of("participant", branches.participant());
         Gauge.builder("assent.participant.branches", branches, Branches::working)
-                .description("Branches that this instance has in hand")
+                .description("Branches that this instance currently holds")
                 .tags(tags.and("state", "working"))
                 .register(registry);
         Gauge.builder("assent.participant.branches", branches, Branches::prepared)
-                .description("Branches that this instance has in hand")
+                .description("Branches that this instance currently holds")
                 .tags(tags.and("state", "prepared"))
                 .register(registry);
         TimeGauge.builder(
@@ -41,12 +41,12 @@ public final class BranchMetrics implements MeterBinder {
                         branches,
                         TimeUnit.MILLISECONDS,
                         b -> b.longestInDoubt().toMillis())
-                .description("How long the oldest prepared branch has waited for its outcome")
+                .description("Time that the oldest prepared branch has been waiting for its outcome")
                 .tags(tags)
                 .register(registry);
         for (Notice notice : Notice.values()) {
             FunctionCounter.builder("assent.participant.notices", notices, counters -> counters.count(notice))
-                    .description("Messages and outcomes that were out of the ordinary")
+                    .description("Unexpected protocol messages and branch outcomes")
                     .tags(tags.and("kind", notice.name().toLowerCase(Locale.ROOT), "alert", "" + notice.isAlert()))
                     .register(registry);
         }

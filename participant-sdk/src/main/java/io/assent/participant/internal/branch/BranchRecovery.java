@@ -83,7 +83,7 @@ public final class BranchRecovery implements SmartLifecycle {
         scheduler.setWaitForTasksToCompleteOnShutdown(true);
         scheduler.setAwaitTerminationMillis(END_PATIENCE.toMillis());
         scheduler.setThreadNamePrefix("assent-recovery-");
-        scheduler.setErrorHandler(failure -> LOG.warn("Recovery will try again", failure));
+        scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
     }
 
     /**
@@ -165,11 +165,11 @@ public final class BranchRecovery implements SmartLifecycle {
         notices.noticed(
                 transaction,
                 Notice.FOREIGN_IN_DOUBT,
-                "It is prepared since " + since
-                        + " at the latest and keeps its locks, and no coordinator"
-                        + " named in assent.coordinators says that it was begun there, so that nobody ends it."
-                        + " See that they run and are the right ones; if those that began it are gone for good,"
-                        + " end it by hand as the runbook says");
+                "The branch has been prepared since " + since
+                        + " or earlier and holds its locks. No coordinator in assent.coordinators recognizes its"
+                        + " transaction, so it will not be completed automatically. Check that the coordinators are"
+                        + " running and belong to the right cluster. If the original cluster is permanently lost,"
+                        + " complete the branch manually as described in the runbook.");
     }
 
     private void lookUp() {
@@ -188,19 +188,18 @@ public final class BranchRecovery implements SmartLifecycle {
         try {
             answer = coordinators.lookup(items, Deadline.in(PATIENCE));
         } catch (CoordinatorUnavailableException e) {
-            LOG.warn("{} branches are in doubt, and no coordinator answers: {}", due.size(), e.getMessage());
+            LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
             due.forEach(branch -> tell(branch, new BranchEvent.NoFactLearned(false)));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
-                    "{} branches are in doubt, and a coordinator refuses to tell their outcome: {}",
+                    "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
                     due.size(),
                     e.getMessage());
             due.forEach(branch -> tell(branch, new BranchEvent.NoFactLearned(true)));
             return;
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "{} branches are in doubt, and no coordinator tells their outcome: {}", due.size(), e.getMessage());
+            LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
             return;
         }
         answer.outcomes().forEach(this::learn);
@@ -214,7 +213,10 @@ public final class BranchRecovery implements SmartLifecycle {
         if (outcome.isEmpty() || !item.branch().equals(branches.participant())) {
             return;
         }
-        LOG.info("Outcome of a branch in doubt: transaction={} outcome={}", item.transaction(), item.outcome());
+        LOG.info(
+                "Looked up the outcome of an in-doubt branch: transaction={} outcome={}",
+                item.transaction(),
+                item.outcome());
         BranchEvent event = outcome.get() == LookupOutcome.PENDING
                 ? new BranchEvent.NoFactLearned(true)
                 : new BranchEvent.OutcomeLearned(outcome.get());

@@ -114,7 +114,7 @@ public final class BranchWork {
     UnitOfWork begin(
             TransactionContext context, PlatformTransactionManager manager, boolean readOnly, Isolation isolation) {
         if (!units.mayWork(context) || units.current().isPresent()) {
-            throw new IllegalStateException("No unit of the transaction can begin on this thread now");
+            throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
         identity.requireReachable();
         failUnretriedAttempt(context);
@@ -145,13 +145,14 @@ public final class BranchWork {
     private void refuseEarly(TransactionContext context, TransactionId transaction, Optional<BranchMember> before) {
         if (units.isAnswered()) {
             reportRefused(context, before);
-            throw new IllegalTransactionStateException("The answer of this request is already under way and cannot name"
-                    + " the branch any more: do all work before the first byte of the answer is written");
+            throw new IllegalTransactionStateException(
+                    "The HTTP response is already committed and can no longer report the branch. Finish all database"
+                            + " work before writing the response.");
         }
         if (before.isPresent() && before.get().member().vote() == Vote.NO) {
             throw Refusals.over(
                     transaction,
-                    "Its branch here was rolled back in this call"
+                    "The branch was rolled back earlier in this call"
                             + branches.abortReason(transaction)
                                     .map(why -> " (" + why + ")")
                                     .orElse(""));
@@ -180,7 +181,7 @@ public final class BranchWork {
             throw new BranchRefusedException(
                     ProblemType.NOT_READY,
                     transaction,
-                    "This instance is shutting down and takes no new branches: repeat the call at another one");
+                    "This instance is shutting down and accepts no new branches. Retry the call on another instance.");
         }
     }
 
@@ -194,7 +195,9 @@ public final class BranchWork {
     }
 
     private void report(TransactionContext context, UnitOfWork unit, Optional<BranchMember> before) {
-        Work work = unit.branch().work().orElseThrow(() -> new IllegalStateException("A branch with a unit has work"));
+        Work work = unit.branch()
+                .work()
+                .orElseThrow(() -> new IllegalStateException("A branch with a running unit of work must be open"));
         int seen = context.isInitiated() ? before.map(BranchMember::seen).orElse(0) + 1 : 1;
         context.reportOwn(identity.member(work, seen, null));
         boolean prepareNow = context.protocol().allowsShortcuts()
@@ -207,7 +210,7 @@ public final class BranchWork {
     private void reportRefused(TransactionContext context, Optional<BranchMember> before) {
         BranchMember refused = before.map(member -> member.withVote(Vote.NO)).orElseGet(identity::refusing);
         context.reportOwn(refused);
-        context.setRollbackOnly(reason("its participant could not take the work"));
+        context.setRollbackOnly(reason("the participant could not accept the work"));
     }
 
     /**
@@ -218,10 +221,10 @@ public final class BranchWork {
     void requireItsConnection(UnitOfWork unit) {
         if (!unit.access().isUsedByCurrentTransaction()) {
             throw new WorkOutsideBranchException("The transaction manager \"" + unit.managerName()
-                    + "\" does not work on the data source \"" + dataSource + "\", to which the participant \""
-                    + identity.participant() + "\" is bound: name another one in @Branch(transactionManager = ...) or"
-                    + " @Transactional. Where Hibernate has a database for each tenant, only the one of the participant can"
-                    + " take part");
+                    + "\" does not use the data source \"" + dataSource + "\" of participant \""
+                    + identity.participant()
+                    + "\". Specify the right one in @Branch(transactionManager = ...) or @Transactional. If"
+                    + " Hibernate uses a database per tenant, only the participant's database can take part.");
         }
     }
 
@@ -244,7 +247,8 @@ public final class BranchWork {
         if (!alive) {
             ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
             context.setRollbackOnly(reason(
-                    context, unit.isCompletedWell() ? "its branch was rolled back meanwhile" : "its work failed"));
+                    context,
+                    unit.isCompletedWell() ? "the branch was rolled back concurrently" : "the unit of work failed"));
         }
         List<TransactionSynchronization> rolledBack = unit.handOver();
         if (!rolledBack.isEmpty()) {
@@ -275,7 +279,7 @@ public final class BranchWork {
         FailedAttempt failed = failedAttempts.remove(context);
         if (failed != null) {
             ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
-            context.setRollbackOnly(reason("the work of a call failed: " + failed.failure()));
+            context.setRollbackOnly(reason("a business call failed: " + failed.failure()));
             context.idIfBegun().ifPresent(branches::abort);
         }
     }

@@ -138,7 +138,7 @@ public final class Branches implements AutoCloseable {
         Optional<Reply> reply = receive(new Message.Abort(transaction, participant(), transaction.birthTerm()))
                 .getNow(Optional.empty());
         if (reply.isEmpty()) {
-            LOG.info("A branch could not be rolled back at once and will be later: transaction={}", transaction);
+            LOG.info("The rollback of a branch has been deferred: transaction={}", transaction);
         }
     }
 

@@ -32,8 +32,9 @@ final class ForeignResources {
                     && !ofBranch
                     && !HARMLESS.contains(bound.getValue().getClass().getName())) {
                 throw new WorkOutsideBranchException("Work with " + bound.getKey()
-                        + " inside a branch would commit before the outcome of the distributed transaction is known."
-                        + " Do it in a method with @Transactional(propagation = NOT_SUPPORTED), or after commit");
+                        + " inside a branch would commit before the outcome of the distributed transaction is"
+                        + " known. Move it to a method with @Transactional(propagation = NOT_SUPPORTED), or"
+                        + " run it after the commit.");
             }
         }
     }

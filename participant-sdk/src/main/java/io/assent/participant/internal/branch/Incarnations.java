@@ -77,7 +77,7 @@ public final class Incarnations {
             }
             return true;
         } catch (RuntimeException e) {
-            LOG.info("No coordinator told its groups: {}", e.getMessage());
+            LOG.info("Failed to fetch the cluster's groups from the coordinators: {}", e.getMessage());
             return false;
         }
     }

@@ -34,8 +34,8 @@ final class LateResults {
         if (result != null && (isLate(result) || (WEB_MVC && WebMvc.isLate(result)))) {
             throw new IllegalTransactionStateException(method + " is annotated with @Branch and returned a "
                     + ClassUtils.getShortName(ClassUtils.getUserClass(result))
-                    + ", whose value comes later: what is done for it would stay outside of the branch. Do the work of"
-                    + " the branch in a method that returns when it is done, and call that one");
+                    + ", which completes asynchronously and outside the branch. Move the database work to a"
+                    + " synchronous @Branch method and call that.");
         }
     }
 

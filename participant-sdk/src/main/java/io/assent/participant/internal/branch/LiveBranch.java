@@ -182,13 +182,16 @@ final class LiveBranch {
                     throw new BranchRefusedException(
                             ProblemType.TRANSACTION_OVER,
                             transaction,
-                            "Another call works in this branch, and the transaction's time is up. Begin a new one");
+                            "The transaction timed out while another call was using this branch. Begin a new"
+                                    + " transaction.");
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new BranchRefusedException(
-                    ProblemType.NOT_READY, transaction, "Interrupted while another call worked in this branch");
+                    ProblemType.NOT_READY,
+                    transaction,
+                    "Interrupted while waiting for another call to release this branch");
         }
     }
 
@@ -232,7 +235,7 @@ final class LiveBranch {
             if (!isWorking(token)) {
                 throw state.isInDoubt()
                         ? Refusals.unreadable(transaction)
-                        : Refusals.over(transaction, "Its branch here ended while a query was using it");
+                        : Refusals.over(transaction, "The branch ended while a query was using it");
             }
             return call.run();
         } finally {

@@ -110,7 +110,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
                 answer = branches.receive(message);
             }
         } catch (RuntimeException e) {
-            LOG.error("A message could not be worked on and will come again: {}", message, e);
+            LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
         } finally {
             permits.release();
         }
@@ -144,7 +144,9 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             return directVotes.cast(prepare);
         } catch (RuntimeException e) {
             LOG.error(
-                    "A vote could not be told to acceptors, the leader will: transaction={}", prepare.transaction(), e);
+                    "Failed to send a vote to the acceptors. The leader will forward it: transaction={}",
+                    prepare.transaction(),
+                    e);
             return false;
         }
     }
@@ -174,7 +176,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             Thread.currentThread().interrupt();
             return false;
         } catch (ExecutionException e) {
-            throw new IllegalStateException("Results never fail", e);
+            throw new IllegalStateException("A message result completed exceptionally", e);
         }
     }
 

@@ -22,7 +22,7 @@ public final class NoticeCounters {
 
     /** Records a notice for the transaction's branch. */
     void noticed(TransactionId transaction, Notice notice) {
-        noticed(transaction, notice, "The runbook says what to do");
+        noticed(transaction, notice, "See the runbook");
     }
 
     /**
@@ -34,7 +34,7 @@ public final class NoticeCounters {
         counts.merge(notice, 1L, Long::sum);
         if (notice.isAlert()) {
             LOG.error(
-                    "An operator must look at this branch: notice={} transaction={} participant={} advice=\"{}\"",
+                    "A branch needs an operator's attention: notice={} transaction={} participant={} advice=\"{}\"",
                     notice,
                     transaction,
                     participant,

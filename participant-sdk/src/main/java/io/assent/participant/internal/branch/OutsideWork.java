@@ -11,8 +11,9 @@ public final class OutsideWork {
     /** The maximum number of characters of a statement that an error message quotes. */
     private static final int SQL_LIMIT = 80;
 
-    private static final String ON_PURPOSE = ". What is to stay whatever the outcome is, is done in a method with"
-            + " @Transactional(propagation = NOT_SUPPORTED)";
+    private static final String ON_PURPOSE =
+            ". To commit it regardless of the outcome, run it in a method with @Transactional(propagation ="
+                    + " NOT_SUPPORTED).";
 
     private final UnitsOfWork units;
 
@@ -23,9 +24,10 @@ public final class OutsideWork {
 
     /** Returns the error for using a data source other than the participant's inside a branch. */
     public WorkOutsideBranchException ofOtherDatabase(String dataSource) {
-        return new WorkOutsideBranchException("The data source \"" + dataSource + "\" is not the one of this service's"
-                + " participant: work with it inside a branch would not be part of the transaction. Use it before"
-                + " or after the branch, or in a method with @Transactional(propagation = NOT_SUPPORTED)");
+        return new WorkOutsideBranchException("The data source \"" + dataSource
+                + "\" does not belong to this service's participant, so its changes would not be part of the"
+                + " transaction. Use it before or after the branch, or in a method with @Transactional(propagation ="
+                + " NOT_SUPPORTED).");
     }
 
     /**
@@ -36,7 +38,7 @@ public final class OutsideWork {
      */
     public WorkOutsideBranchException ofStatement(String dataSource, boolean branched, String sql) {
         return new WorkOutsideBranchException("\"" + abbreviate(sql)
-                + "\" would commit by itself inside a distributed transaction, whatever its outcome is: "
+                + "\" would commit independently of the distributed transaction: "
                 + remedy(TransactionContext.current(), dataSource, branched)
                 + ON_PURPOSE);
     }
@@ -49,23 +51,23 @@ public final class OutsideWork {
 
     private String remedy(@Nullable TransactionContext context, String dataSource, boolean branched) {
         if (units.branchWork().isEmpty()) {
-            return "this service has no participant id. Set assent.participant.id, and annotate the method that does it"
-                    + " with @Transactional, or with @Branch where another service began the transaction";
+            return "this service has no participant ID. Set assent.participant.id, and annotate the method with"
+                    + " @Transactional, or with @Branch if another service began the transaction";
         }
         if (!branched) {
-            return "the data source \"" + dataSource + "\" is not the one of this service's participant";
+            return "the data source \"" + dataSource + "\" does not belong to this service's participant";
         }
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            return "the local transaction around it is declared read-only. Remove readOnly = true";
+            return "the enclosing local transaction is declared read-only. Remove readOnly = true";
         }
         if (context == null || !units.mayWork(context)) {
-            return "it runs on another thread than the one that entered the transaction, and only that one works in the"
-                    + " branch. Do it there";
+            return "it runs on another thread. Run it on the thread that entered the transaction, because only that"
+                    + " thread can use the branch";
         }
         return (units.isImplicit(context)
-                        ? "annotate the method that does it with @Transactional"
-                        : "annotate the method that does it with @Branch, because another service began the transaction")
-                + "; Spring sees annotations only where a method is called from another bean";
+                        ? "annotate the method with @Transactional"
+                        : "annotate the method with @Branch, because another service began the transaction")
+                + ". Spring applies the annotation only if the method is called from another bean";
     }
 }

@@ -45,7 +45,7 @@ final class RecentAborts {
      */
     void explain(ParticipantBranch branch, @Nullable BranchAction answer) {
         String why = branch.why();
-        String refusal = refusal(answer, why == null ? "it is not certain what became of it" : why);
+        String refusal = refusal(answer, why == null ? "the state of the branch is uncertain" : why);
         if (why == null && refusal == null) {
             return;
         }
@@ -62,7 +62,7 @@ final class RecentAborts {
         }
         if (first) {
             LOG.info(
-                    "A branch does not commit: transaction={} participant={} reason={}",
+                    "A branch will not commit: transaction={} participant={} reason={}",
                     branch.transaction(),
                     branch.participant(),
                     refusal);

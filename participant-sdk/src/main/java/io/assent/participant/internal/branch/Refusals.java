@@ -17,25 +17,26 @@ final class Refusals {
                 new BranchRefusedException(
                         ProblemType.BRANCH_PREPARED,
                         transaction,
-                        "This branch has voted and takes no more work. Call before it is prepared, or begin a new"
-                                + " transaction");
-            case TRANSACTION_OVER -> over(transaction, "Its branch here is over, or its time is up");
+                        "The branch has already voted and accepts no more work. Make the call before the"
+                                + " branch is prepared, or begin a new transaction.");
+            case TRANSACTION_OVER ->
+                over(transaction, "The branch has already ended, or the transaction has timed out");
             case BRANCH_ELSEWHERE ->
                 new BranchRefusedException(
                         ProblemType.BRANCH_ELSEWHERE,
                         transaction,
-                        "Another connection holds this branch. Call the instance that answered the first call");
+                        "Another connection holds this branch. Call the instance that handled the first call.");
             case BRANCH_LOST ->
                 new BranchRefusedException(
                         ProblemType.BRANCH_LOST,
                         transaction,
-                        "The work of the earlier calls is gone: abort the transaction and begin a new one");
+                        "The changes of the earlier calls have been lost. Abort the transaction and begin a new one.");
             case UNAVAILABLE ->
                 new BranchRefusedException(
                         ProblemType.NOT_READY,
                         transaction,
-                        "The database of this participant can take no branch now: abort the transaction and begin a new"
-                                + " one later");
+                        "The participant's database cannot open a branch at the moment. Abort the"
+                                + " transaction and retry later with a new one.");
         };
     }
 
@@ -46,8 +47,8 @@ final class Refusals {
                 ProblemType.BRANCH_ELSEWHERE,
                 transaction,
                 "The instance at " + endpoint
-                        + " holds this branch: repeat the call there, or have the load balancer lead"
-                        + " all calls of one Assent-Transaction to one instance",
+                        + " holds this branch. Retry the call there, or configure the load balancer to route"
+                        + " all calls with the same Assent-Transaction header to one instance.",
                 URI.create(holder.getScheme() + "://" + holder.getRawAuthority()));
     }
 
@@ -56,16 +57,16 @@ final class Refusals {
         return new BranchRefusedException(
                 ProblemType.BRANCH_WAITING,
                 transaction,
-                "The branch of " + participant + " would wait for itself: a local transaction of " + participant
-                        + " is still open in it, and made this call, or one that led here. Let that local transaction"
-                        + " end before the call: put @Transactional or @Branch on a method that does only the work with"
-                        + " the database, not on the one that calls other services");
+                "The branch of " + participant + " would wait for itself. A local transaction of " + participant
+                        + " is still open and made this call, directly or through other services. End that"
+                        + " local transaction before the call: put @Transactional or @Branch on a method that"
+                        + " only accesses the database, not on the one that calls other services.");
     }
 
     /** Returns the error for a transaction that accepts no more work. */
     static BranchRefusedException over(TransactionId transaction, String why) {
         return new BranchRefusedException(
-                ProblemType.TRANSACTION_OVER, transaction, why + ". Abort the transaction and begin a new one");
+                ProblemType.TRANSACTION_OVER, transaction, why + ". Abort the transaction and begin a new one.");
     }
 
     /** Returns the error for a query on a prepared branch, whose work no connection can see until it commits. */

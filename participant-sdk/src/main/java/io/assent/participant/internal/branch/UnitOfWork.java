@@ -161,7 +161,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     private String trouble() {
         String violation = completedWell ? access.violation() : null;
         String seen = violation != null ? violation : failure != null ? failure : access.error();
-        String words = seen != null ? seen : "Spring rolled its transaction back";
+        String words = seen != null ? seen : "the local Spring transaction was rolled back";
         return words.length() > TROUBLE_LIMIT ? words.substring(0, TROUBLE_LIMIT) + "..." : words;
     }
 

@@ -93,8 +93,9 @@ public final class UnitsOfWork {
         Place before = PLACES.get();
         if (before != null && before.unit != null) {
             if (before.context != place.context) {
-                throw new IllegalTransactionStateException("A distributed transaction cannot begin inside the Spring"
-                        + " transaction of another one: its work would become part of that");
+                throw new IllegalTransactionStateException(
+                        "A distributed transaction cannot begin inside a local transaction of another distributed"
+                                + " transaction, because its changes would become part of that one");
             }
             return () -> {}; // The running unit already covers all of the work.
         }
@@ -256,7 +257,8 @@ public final class UnitsOfWork {
     void begun(UnitOfWork unit) {
         Place place = PLACES.get();
         if (place == null || place.context != unit.context() || place.unit != null) {
-            throw new IllegalStateException("A unit of " + unit.context().idIfBegun() + " cannot begin here");
+            throw new IllegalStateException(
+                    "A unit of work of " + unit.context().idIfBegun() + " cannot begin on this thread");
         }
         place.unit = unit;
     }
@@ -265,7 +267,8 @@ public final class UnitsOfWork {
     void ended(UnitOfWork unit) {
         Place place = PLACES.get();
         if (place == null || place.unit != unit) {
-            throw new IllegalStateException("A unit of " + unit.context().idIfBegun() + " does not run here");
+            throw new IllegalStateException(
+                    "A unit of work of " + unit.context().idIfBegun() + " is not running on this thread");
         }
         place.unit = null;
     }

@@ -210,13 +210,14 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
             }
             LOG.atLevel(speak ? Level.INFO : Level.DEBUG)
                     .log(
-                            "An acceptor took no votes, others get them: acceptor={} url={}: {}",
+                            "An acceptor is unavailable. Its votes are sent to the other acceptors:"
+                                    + " acceptor={} url={}: {}",
                             acceptor.id(),
                             acceptor.url(),
                             e.getMessage());
             return Optional.empty();
         } catch (RuntimeException e) {
-            LOG.error("Votes could not be sent: acceptor={}", acceptor.id(), e);
+            LOG.error("Failed to send votes: acceptor={}", acceptor.id(), e);
             return Optional.empty();
         }
     }

@@ -155,7 +155,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         List<BranchMember> members = members();
         if (isCommitted()) {
             if (!write(members).equals(told)) {
-                context.setRollbackOnly(reason("its answer was under way before all its work was done"));
+                context.setRollbackOnly(reason("the response was committed before the request's work had finished"));
                 enlistment.abort();
             }
             return;
@@ -203,7 +203,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         if (write(members).length() <= BranchField.BRANCH_LIMIT) {
             return members;
         }
-        context.setRollbackOnly("Too many branches were called: their list is over 6 KiB");
+        context.setRollbackOnly("The call involved too many branches: their list exceeds 6 KiB");
         if (!isCommitted()) {
             setStatus(SC_INTERNAL_SERVER_ERROR);
         }

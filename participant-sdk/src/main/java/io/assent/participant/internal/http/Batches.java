@@ -84,7 +84,7 @@ final class Batches {
         if (answer.problem() != null) {
             throw CoordinatorHttp.refusal(HttpMethod.POST, URI.create(url), answer.problem(), answer.retryAfter());
         }
-        throw new NoAnswerException(url + ": an empty answer", Duration.ZERO, null);
+        throw new NoAnswerException(url + ": empty response", Duration.ZERO, null);
     }
 
     /** The queue and the sender for one coordinator. */
@@ -212,7 +212,7 @@ final class Batches {
                     waiting.answer()
                             .completeExceptionally(
                                     failure == null
-                                            ? new EOFException("the answer ended before this request's line")
+                                            ? new EOFException("the batch response has no result for this request")
                                             : failure);
                 }
             }

@@ -48,7 +48,7 @@ public final class BranchEndpoint extends HttpServlet {
             return;
         }
         if (!permits.tryAcquire()) {
-            refuse(request, response, ProblemType.NOT_READY, "Too many requests at once; nothing was processed");
+            refuse(request, response, ProblemType.NOT_READY, "Too many concurrent requests. Retry later.");
             return;
         }
         try {
@@ -62,7 +62,7 @@ public final class BranchEndpoint extends HttpServlet {
             throws IOException {
         byte[] body = request.getInputStream().readNBytes(MAX_BYTES + 1);
         if (body.length > MAX_BYTES) {
-            refuse(request, response, ProblemType.TOO_LARGE, "A request has at most " + MAX_BYTES + " bytes");
+            refuse(request, response, ProblemType.TOO_LARGE, "The request body exceeds " + MAX_BYTES + " bytes.");
             return;
         }
         MessageBatch batch = read(body);
@@ -71,7 +71,7 @@ public final class BranchEndpoint extends HttpServlet {
             return;
         }
         if (batch.messages().size() > MAX_MESSAGES) {
-            refuse(request, response, ProblemType.TOO_LARGE, "A request has at most " + MAX_MESSAGES + " messages");
+            refuse(request, response, ProblemType.TOO_LARGE, "The request exceeds " + MAX_MESSAGES + " messages.");
             return;
         }
         boolean movesHorizons = batch.horizons() != null && !batch.horizons().isEmpty();
@@ -81,8 +81,8 @@ public final class BranchEndpoint extends HttpServlet {
                     request,
                     response,
                     ProblemType.FORBIDDEN,
-                    "Another member of a transaction may only ask, about THREE_PHASE, and only where"
-                            + " assent.participant.peers=true; nothing was processed");
+                    "A peer may send only inquiries about THREE_PHASE transactions, and only if"
+                            + " assent.participant.peers=true. No message was processed.");
             return;
         }
         byte[] answer = WireJson.MAPPER.writeValueAsBytes(messages.answer(batch));
@@ -102,7 +102,7 @@ public final class BranchEndpoint extends HttpServlet {
         try {
             return WireJson.MAPPER.readValue(body, MessageBatch.class);
         } catch (JacksonException e) {
-            log("A request of a coordinator is not valid: " + e.getOriginalMessage());
+            log("Received an invalid protocol request: " + e.getOriginalMessage());
             return null;
         }
     }

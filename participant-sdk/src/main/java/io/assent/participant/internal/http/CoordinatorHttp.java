@@ -173,7 +173,7 @@ final class CoordinatorHttp {
             // response.
             return reader.apply(await(exchange, requestTimeout.plus(BODY), url.toString()));
         } catch (JacksonException e) {
-            throw new NoAnswerException(url + ": an answer that cannot be read", Duration.ZERO, e);
+            throw new NoAnswerException(url + ": unreadable response", Duration.ZERO, e);
         } finally {
             if (!exchange.isDone()) {
                 exchange.cancel(true);
@@ -190,7 +190,7 @@ final class CoordinatorHttp {
         try {
             return answer.get(longest.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw new NoAnswerException(url + ": no answer in time", Duration.ZERO, e);
+            throw new NoAnswerException(url + ": the request timed out", Duration.ZERO, e);
         } catch (ExecutionException e) {
             throw new NoAnswerException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
         } catch (InterruptedException e) {
@@ -205,7 +205,7 @@ final class CoordinatorHttp {
         }
         T body = body(response, type);
         if (body == null) {
-            throw new NoAnswerException(response.uri() + ": an empty answer", Duration.ZERO, null);
+            throw new NoAnswerException(response.uri() + ": empty response", Duration.ZERO, null);
         }
         return new Response<>(body, url(header(response, Headers.LEADER)));
     }
@@ -244,7 +244,7 @@ final class CoordinatorHttp {
                 return problem;
             }
         }
-        String detail = "an answer that is not one of Assent's: is this the base URL of a coordinator?";
+        String detail = "the response is not from Assent. Check that this is the base URL of a coordinator";
         return ProblemView.blank(response.statusCode(), "Status " + response.statusCode(), detail, null);
     }
 

@@ -107,7 +107,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
             }
         }
         if (last == null) {
-            throw new IllegalStateException("There is always a coordinator to ask");
+            throw new IllegalStateException("The list of coordinators is empty");
         }
         note(last, working);
         if (somebody) {

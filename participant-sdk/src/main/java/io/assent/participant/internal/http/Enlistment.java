@@ -49,7 +49,7 @@ final class Enlistment {
         this.context = context;
         this.transaction = context.id();
         this.call = context.receivedCall()
-                .orElseThrow(() -> new IllegalArgumentException("Only a received call is answered"));
+                .orElseThrow(() -> new IllegalArgumentException("The context does not belong to a received call"));
     }
 
     /**
@@ -96,7 +96,7 @@ final class Enlistment {
             return Optional.empty();
         } catch (RuntimeException e) {
             LOG.warn(
-                    "A branch could not be enlisted and is rolled back: transaction={} branch={}: {}",
+                    "Failed to enlist a branch, which will be rolled back: transaction={} branch={}: {}",
                     transaction,
                     member.participant(),
                     e.getMessage());
@@ -117,11 +117,11 @@ final class Enlistment {
     }
 
     private ProblemAnswer over(@Nullable String why) {
-        return rolledBack(ProblemType.TRANSACTION_OVER, "The transaction ended before this call was answered: " + why);
+        return rolledBack(ProblemType.TRANSACTION_OVER, "The transaction ended before this call completed: " + why);
     }
 
     private ProblemAnswer rolledBack(ProblemType type, String why) {
-        String remedy = ". The work of the call was rolled back: abort the transaction and begin a new one";
+        String remedy = ". The changes of the call were rolled back. Abort the transaction and begin a new one.";
         return new ProblemAnswer(type, why + remedy, transaction);
     }
 
@@ -139,11 +139,8 @@ final class Enlistment {
                     patience());
             return outcome == Outcome.ABORTED ? Optional.empty() : Optional.of(over("it committed"));
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "A transaction that must not commit could not be aborted: transaction={}: {}",
-                    transaction,
-                    e.getMessage());
-            String why = "The transaction can only abort, and no coordinator could be told: " + e.getMessage();
+            LOG.warn("Failed to abort a rollback-only transaction: transaction={}: {}", transaction, e.getMessage());
+            String why = "The transaction is rollback-only, but the abort request failed: " + e.getMessage();
             return Optional.of(rolledBack(ProblemType.NOT_READY, why));
         }
     }

@@ -77,7 +77,7 @@ final class OutgoingCall implements AutoCloseable {
     /** Records that the request ended without a response, so that it may or may not have been executed. */
     void failed(Throwable failure) {
         if (awaitingResponse && !context.repeatableCalls() && !Connecting.failed(failure)) {
-            abort(AbortReason.Code.INITIATOR, "A call to " + host + " ended without an answer: " + failure);
+            abort(AbortReason.Code.INITIATOR, "A call to " + host + " ended without a response: " + failure);
         }
     }
 
@@ -109,7 +109,7 @@ final class OutgoingCall implements AutoCloseable {
         if (conflict.lost()) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
-                    host + " has lost the branch in which earlier calls worked, and their work with it");
+                    host + " has lost its branch, including the changes of earlier calls");
         }
         URI holder = conflict.there();
         if (holder == null || redirected) {
@@ -131,9 +131,9 @@ final class OutgoingCall implements AutoCloseable {
         TransactionId transaction = context.id();
         Duration left = context.timeLeft().truncatedTo(ChronoUnit.MILLIS);
         if (left.isZero()) {
-            abort(AbortReason.Code.TIMEOUT, "the time was over before a call to " + host + " was sent");
+            abort(AbortReason.Code.TIMEOUT, "the transaction timed out before a call to " + host + " was sent");
             throw new TransactionTimedOutException(
-                    "The time of transaction " + transaction + " is over: no call to " + host + " is sent");
+                    "Transaction " + transaction + " has timed out. The call to " + host + " was not sent.");
         }
         headers.set(Headers.TRANSACTION, transaction.toString());
         headers.set(Headers.PROTOCOL, context.protocol().name());
@@ -165,8 +165,7 @@ final class OutgoingCall implements AutoCloseable {
         } catch (MalformedBranchFieldException e) {
             abort(
                     AbortReason.Code.INITIATOR,
-                    "The answer of " + host + " has a field " + Headers.BRANCH + " that cannot be understood: "
-                            + e.getMessage());
+                    "The response from " + host + " has an invalid " + Headers.BRANCH + " header: " + e.getMessage());
             return Optional.empty();
         }
     }
@@ -204,9 +203,10 @@ final class OutgoingCall implements AutoCloseable {
         paths.distrust(path);
         abort(
                 AbortReason.Code.BRANCH_MISMATCH,
-                "The answer to " + path + " came without the header " + Headers.BRANCH + ", which earlier ones had:"
-                        + " something between drops it now, or another service answered. Have gateways pass on"
-                        + " response headers that begin with Assent-. It may be tried anew at once");
+                "The response to " + path + " lacks the header " + Headers.BRANCH
+                        + ", which earlier responses had. Either a proxy now removes it, or another service responded."
+                        + " Configure gateways to forward response headers that begin with Assent-. The transaction"
+                        + " can be retried immediately");
     }
 
     private void abort(AbortReason.Code code, String why) {

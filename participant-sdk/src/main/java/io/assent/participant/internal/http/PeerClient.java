@@ -75,7 +75,7 @@ public final class PeerClient implements Peers, AutoCloseable {
                             && reply.branch().equals(peer.participant());
                     if (meant && reply instanceof Reply.StateReported state) {
                         LOG.info(
-                                "A peer told its state: transaction={} peer={} state={}",
+                                "A peer reported its state: transaction={} peer={} state={}",
                                 state.transaction(),
                                 state.branch(),
                                 state.state());
@@ -85,7 +85,7 @@ public final class PeerClient implements Peers, AutoCloseable {
             }
         } catch (IOException | IllegalArgumentException e) {
             LOG.info(
-                    "A peer did not answer and will be asked again: transaction={} peer={} endpoint={}: {}",
+                    "An inquiry to a peer failed and will be retried: transaction={} peer={} endpoint={}: {}",
                     inquiry.transaction(),
                     peer.participant(),
                     peer.endpoint(),

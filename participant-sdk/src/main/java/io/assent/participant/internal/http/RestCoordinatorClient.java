@@ -80,7 +80,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     public RestCoordinatorClient(
             ClientSecurity security, List<URI> coordinators, Duration connectTimeout, Duration requestTimeout) {
         if (coordinators.isEmpty()) {
-            throw new IllegalArgumentException("At least one coordinator must be named");
+            throw new IllegalArgumentException("At least one coordinator URL is required");
         }
         this.coordinators = new Coordinators(coordinators);
         this.http = new CoordinatorHttp(security, connectTimeout, requestTimeout);
@@ -201,7 +201,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     /** Returns the response if it has an outcome. A coordinator whose wait expired responds with 202 and none. */
     private static Response<TransactionView> decided(Response<TransactionView> answer) {
         if (answer.body().outcome() == null) {
-            throw NoAnswerException.notYet("it is not decided yet");
+            throw NoAnswerException.notYet("the transaction is not decided yet");
         }
         return answer;
     }
@@ -236,7 +236,10 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     private OutcomeUnknownException expired(TransactionId transaction, CoordinatorRefusedException refusal) {
         return new OutcomeUnknownException(
-                transaction, coordinators(), "the coordinators have forgotten it, only an operator can tell", refusal);
+                transaction,
+                coordinators(),
+                "its record has expired on the coordinators, so an operator must check the participants'" + " data",
+                refusal);
     }
 
     @Override
@@ -283,7 +286,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     public LookupAnswer lookup(List<LookupRequest.Item> branches, Deadline until) {
         LookupRequest request = new LookupRequest(List.copyOf(branches));
         return available(
-                "look outcomes up",
+                "look up outcomes",
                 Coordinators.ANY_GROUP,
                 Patience.until(until),
                 at -> http.send(HttpMethod.POST, URI.create(at + "/v1/outcomes/lookup"), request, LookupAnswer.class));
@@ -291,13 +294,13 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public ClusterView cluster(Deadline until) {
-        return available("read the cluster", Coordinators.ANY_GROUP, Patience.until(until), this::clusterAt);
+        return available("read the cluster status", Coordinators.ANY_GROUP, Patience.until(until), this::clusterAt);
     }
 
     @Override
     public KeysView keys(Deadline until) {
         return available(
-                "tell the keys of the coordinators",
+                "provide the signing keys",
                 Coordinators.ANY_GROUP,
                 Patience.until(until),
                 at -> get(at, "/v1/keys", KeysView.class));
@@ -314,7 +317,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      * @throws CoordinatorUnavailableException if no coordinator confirmed this in time
      */
     public void requireLeaders(Deadline until) {
-        available("name every leader", Coordinators.ANY_GROUP, new Patience(until, Duration.ZERO), at -> {
+        available("report a leader for every group", Coordinators.ANY_GROUP, new Patience(until, Duration.ZERO), at -> {
             Response<ClusterView> answer = clusterAt(at);
             if (answer.body().groups().stream().anyMatch(group -> group.leader() == null)) {
                 throw new NoAnswerException(at + ": a group has no leader", Duration.ZERO, null);
@@ -347,8 +350,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         } catch (NoAnswerException e) {
             String all = coordinators.known().stream().map(URI::toString).collect(Collectors.joining(", "));
             throw new CoordinatorUnavailableException(
-                    "No coordinator could " + what + " in time, of " + all + "; the last word was: " + e.getMessage(),
-                    e);
+                    "No coordinator could " + what + " in time (tried " + all + "). Last error: " + e.getMessage(), e);
         }
     }
 
@@ -356,7 +358,11 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         try {
             return persistently(transaction.group(), Patience.until(until), request);
         } catch (NoAnswerException e) {
-            throw new OutcomeUnknownException(transaction, coordinators(), "the last word was: " + e.getMessage(), e);
+            throw new OutcomeUnknownException(
+                    transaction,
+                    coordinators(),
+                    "no coordinator reported it in time (last error: " + e.getMessage() + ")",
+                    e);
         }
     }
 
@@ -374,7 +380,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 clusterAt(answered);
                 coordinators.leads(group, leader);
             } catch (NoAnswerException | CoordinatorRefusedException e) {
-                LOG.debug("The list of nodes could not be read at {}", answered, e);
+                LOG.debug("Failed to read the list of nodes from {}", answered, e);
             }
         }
     }

@@ -153,10 +153,11 @@ public final class TransactionFilter extends OncePerRequestFilter {
         try {
             left = Duration.parse(text.trim());
         } catch (DateTimeException e) {
-            throw new DateTimeException(Headers.TIMEOUT + ": not an ISO-8601 duration such as PT24.5S: " + text, e);
+            throw new DateTimeException(
+                    Headers.TIMEOUT + " must be an ISO-8601 duration such as PT24.5S, but is " + text, e);
         }
         if (left.isNegative() || left.compareTo(TransactionSettings.LONGEST) > 0) {
-            throw new DateTimeException(Headers.TIMEOUT + ": from PT0S to PT24H, not " + text);
+            throw new DateTimeException(Headers.TIMEOUT + " must be between PT0S and PT24H, but is " + text);
         }
         return left;
     }

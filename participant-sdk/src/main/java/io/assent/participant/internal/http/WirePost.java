@@ -62,13 +62,13 @@ final class WirePost implements AutoCloseable {
                 InputStream content = response.getBody()) {
             byte[] bytes = content.readNBytes(ANSWER_LIMIT + 1);
             if (bytes.length > ANSWER_LIMIT) {
-                throw new IOException("an answer of more than " + ANSWER_LIMIT + " bytes");
+                throw new IOException("the response exceeds " + ANSWER_LIMIT + " bytes");
             }
             if (response.getStatusCode().value() != 200) {
                 throw new IOException("status " + response.getStatusCode().value());
             }
             return Optional.ofNullable(WireJson.MAPPER.readValue(bytes, answer))
-                    .orElseThrow(() -> new IOException("an empty answer"));
+                    .orElseThrow(() -> new IOException("empty response"));
         } catch (IOException e) {
             tls.logIfHandshakeFailed(to, e);
             throw e;

@@ -29,7 +29,7 @@ record BranchSavepoint(
     @Override
     public int getSavepointId() throws SQLException {
         if (name != null) {
-            throw new SQLException("The savepoint has a name: " + name);
+            throw new SQLException("A named savepoint has no ID: " + name);
         }
         return number;
     }

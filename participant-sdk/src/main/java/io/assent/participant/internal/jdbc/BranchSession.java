@@ -170,11 +170,12 @@ final class BranchSession implements BranchAccess {
 
     private @Nullable Object whileUsable(ThrowingCall call) throws Throwable {
         if (over) {
-            throw new SQLException("The unit of work is over: finish everything that uses the database before the"
-                    + " method annotated with @Branch or @DistributedTransactional returns");
+            throw new SQLException(
+                    "The unit of work has ended. Finish all database access before the method annotated with @Branch"
+                            + " or @DistributedTransactional returns.");
         }
         if (cancelled) {
-            throw new SQLException("The distributed transaction aborts: this unit of work will be rolled back");
+            throw new SQLException("The distributed transaction is aborting. This unit of work will be rolled back.");
         }
         if (lost != null) {
             throw new SQLNonTransientConnectionException(

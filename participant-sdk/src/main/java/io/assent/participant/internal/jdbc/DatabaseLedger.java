@@ -60,8 +60,8 @@ final class DatabaseLedger implements Ledger {
                 connection -> Sql.text(connection, select, PARTICIPANT).orElse(""));
         if (!participant.equals(bound)) {
             throw new StartupRefusedException(
-                    "The database belongs to the participant \"" + bound + "\", not to \"" + participant
-                            + "\": a participant id is bound to its database for good.",
+                    "The database belongs to participant \"" + bound + "\", not to \"" + participant
+                            + "\". A participant ID cannot be changed after the first start.",
                     "Set assent.participant.id=" + bound + ", or use another database.");
         }
     }
@@ -98,7 +98,7 @@ final class DatabaseLedger implements Ledger {
             incarnations.add(incarnation);
             return true;
         } catch (SQLException e) {
-            LOG.warn("An incarnation could not be noted: incarnation={}", incarnation, e);
+            LOG.warn("Failed to persist an incarnation: incarnation={}", incarnation, e);
             return false;
         }
     }
@@ -129,7 +129,7 @@ final class DatabaseLedger implements Ledger {
                     key,
                     horizon));
         } catch (SQLException e) {
-            LOG.warn("A horizon could not be noted: horizon={}", horizon, e);
+            LOG.warn("Failed to persist a horizon: horizon={}", horizon, e);
             return false;
         }
         horizons.merge(incarnation, horizon, (one, other) -> one.compareTo(other) >= 0 ? one : other);

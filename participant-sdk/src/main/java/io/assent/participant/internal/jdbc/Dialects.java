@@ -28,10 +28,9 @@ final class Dialects {
             }
         }
         throw new StartupRefusedException(
-                "A branch cannot live in the database " + database.getDatabaseProductName()
-                        + ": nobody has told the SDK how it treats prepared transactions.",
-                "Use one of these: "
+                "The SDK has no dialect for the database " + database.getDatabaseProductName() + ".",
+                "Use a supported database: "
                         + known.stream().map(Dialect::versions).sorted().collect(Collectors.joining(", "))
-                        + "; or add an implementation of " + Dialect.class.getName() + ".");
+                        + ". Alternatively, add an implementation of " + Dialect.class.getName() + ".");
     }
 }

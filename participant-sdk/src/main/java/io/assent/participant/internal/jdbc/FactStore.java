@@ -83,7 +83,7 @@ final class FactStore {
             if (dialect.isDuplicateKey(e)) {
                 return Optional.of(obstacleOf(transaction));
             }
-            warn("The row of a branch could not be inserted", transaction, e);
+            warn("Failed to insert a branch record", transaction, e);
             return Optional.of(Obstacle.FAILED);
         }
     }
@@ -104,7 +104,7 @@ final class FactStore {
                     .map(row -> row == Row.COMMITTED ? Obstacle.COMMITTED : Obstacle.TOMBSTONE)
                     .orElse(Obstacle.FAILED);
         } catch (SQLException e) {
-            warn("The row of a branch could not be read", transaction, e);
+            warn("Failed to read a branch record", transaction, e);
             return Obstacle.FAILED;
         }
     }
@@ -131,7 +131,7 @@ final class FactStore {
         try {
             return transactions.run(connection -> insertTombstone(connection, transaction));
         } catch (SQLException e) {
-            warn("A tombstone could not be written", transaction, e);
+            warn("Failed to write a tombstone", transaction, e);
             return TombstoneResult.UNKNOWN;
         }
     }
@@ -181,7 +181,7 @@ final class FactStore {
             if (dialect.isDuplicateKey(e)) {
                 return completeKnown(transaction, KnownMembers.write(members));
             }
-            warn("A decision could not be written down", transaction, e);
+            warn("Failed to persist a pre-commit", transaction, e);
             return false;
         }
     }
@@ -197,7 +197,7 @@ final class FactStore {
                     participant));
             return true;
         } catch (SQLException e) {
-            warn("Members could not be added to a decision", transaction, e);
+            warn("Failed to add the members to a pre-commit record", transaction, e);
             return false;
         }
     }

@@ -61,7 +61,8 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                                     + " WHERE SETTING_NAME = 'WRITE_DELAY'")
                     != 0) {
                 throw new StartupRefusedException(
-                        "H2 acknowledges commits before they are durable, and this user may not change that ("
+                        "H2 acknowledges commits before they are durable, and the database user is not"
+                                + " permitted to change that ("
                                 + e.getMessage() + ").",
                         "Add ;WRITE_DELAY=0 to the database URL, or connect once as an administrator and run SET"
                                 + " WRITE_DELAY 0.");
@@ -74,8 +75,8 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     public void checkUrl(String url) {
         if (DELAYED.matcher(url).find()) {
             throw new StartupRefusedException(
-                    "The database URL has H2 acknowledge commits before they are durable, again with every connection.",
-                    "Remove ;WRITE_DELAY=... from it, or set it to 0.");
+                    "The database URL sets WRITE_DELAY, which makes H2 acknowledge commits before they are durable.",
+                    "Remove ;WRITE_DELAY=... from the URL, or set it to 0.");
         }
     }
 
@@ -85,8 +86,8 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                         "SELECT COUNT(*) FROM INFORMATION_SCHEMA.SETTINGS"
                                 + " WHERE SETTING_NAME = 'DB_CLOSE_ON_EXIT' AND SETTING_VALUE = 'TRUE'")
                 > 0) {
-            LOG.warn("H2 closes this database as soon as the process is asked to end, so that prepared branches have to"
-                    + " wait for the next start: add ;DB_CLOSE_ON_EXIT=FALSE to its URL");
+            LOG.warn("H2 closes this database as soon as the JVM begins to shut down, so prepared branches stay in"
+                    + " doubt until the next startup. Add ;DB_CLOSE_ON_EXIT=FALSE to the database URL.");
         }
     }
 
@@ -156,7 +157,9 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         for (Xid branch : over) {
             listed.remove(branch);
             if (stillListed.stream().anyMatch(still -> isSame(still, branch))) {
-                LOG.warn("Work that never voted was listed as a branch that is over: {}", branch);
+                LOG.warn(
+                        "Rolling back unprepared changes that H2 lists under the XID of a completed branch: {}",
+                        branch);
                 resource.rollback(branch);
                 // H2 rolls back only what the connection has listed since its last rollback, so list again.
                 Dialect.super.listPrepared(resource, wanted, ended);

@@ -40,9 +40,9 @@ final class MySqlDialect extends MySqlFamily {
             Sql.execute(connection, "XA RECOVER");
         } catch (SQLException e) {
             throw new StartupRefusedException(
-                    "The database does not show this user which branches are prepared (" + e.getMessage()
-                            + "), so that none could be ended after a crash.",
-                    "Run: GRANT XA_RECOVER_ADMIN ON *.* TO the user of the service.");
+                    "The database user is not permitted to list prepared transactions (" + e.getMessage()
+                            + "), so branches could not be recovered after a crash.",
+                    "Run GRANT XA_RECOVER_ADMIN ON *.* TO <user> for the service's database user.");
         }
         if (Sql.number(connection, "SELECT @@xa_detach_on_prepare") != 0) {
             prepared = Prepared.FREE;

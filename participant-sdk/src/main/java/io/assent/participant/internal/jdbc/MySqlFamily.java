@@ -29,8 +29,7 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
         String version = Sql.text(connection, "SELECT VERSION()").orElse("");
         if (!isFrom(version, major, minor, patch)) {
             throw new StartupRefusedException(
-                    "A branch is not safe in this database: it is of version " + version + ".",
-                    "Use " + versions() + ".");
+                    "The SDK does not support this database version: " + version + ".", "Use " + versions() + ".");
         }
     }
 
@@ -49,13 +48,13 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
     /** Warns about settings with which a crash of the database host can lose acknowledged prepares and commits. */
     static void checkDurability(Connection connection) throws SQLException {
         if (Sql.number(connection, "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit") != 1) {
-            LOG.warn("The database acknowledges prepared branches and commits before they are on the disk:"
-                    + " set innodb_flush_log_at_trx_commit=1");
+            LOG.warn("The database acknowledges prepared branches and commits before they are durable. Set"
+                    + " innodb_flush_log_at_trx_commit=1.");
         }
         if (Sql.number(connection, "SELECT @@GLOBAL.log_bin") != 0
                 && Sql.number(connection, "SELECT @@GLOBAL.sync_binlog") != 1) {
-            LOG.warn("The database writes its binary log behind its commits, so that a crash may undo some:"
-                    + " set sync_binlog=1");
+            LOG.warn("The database does not sync its binary log on every commit, so a crash may undo commits. Set"
+                    + " sync_binlog=1.");
         }
     }
 

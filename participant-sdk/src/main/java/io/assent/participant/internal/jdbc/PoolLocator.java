@@ -34,11 +34,12 @@ final class PoolLocator {
     static WatchedDataSource locate(DataSource bean, String name, boolean bypassWrappers) throws SQLException {
         if (DataSourceChain.isRouting(bean)) {
             throw new StartupRefusedException(
-                    "The data source \"" + name + "\" chooses among several databases ("
+                    "The data source \"" + name + "\" routes to several databases ("
                             + AopUtils.getTargetClass(bean).getSimpleName()
-                            + "), and a participant is one: branches would always work in the same.",
-                    "Define the database of this participant as a bean of its own, and name it in"
-                            + " assent.participant.data-source. A branch that is led to another one is refused.");
+                            + "), but a participant has exactly one database.",
+                    "Define the participant's data source as a separate bean, and name it in"
+                            + " assent.participant.data-source. A branch that is routed to another database is"
+                            + " rejected.");
         }
         WatchedDataSource found;
         try (Connection connection = bean.getConnection()) {

@@ -45,8 +45,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
         if (preparable < branches) {
             throw new StartupRefusedException(
                     "PostgreSQL allows " + preparable
-                            + " prepared transactions at once (max_prepared_transactions), and"
-                            + " this instance may need " + branches + ".",
+                            + " concurrent prepared transactions (max_prepared_transactions), but this"
+                            + " instance may need " + branches + ".",
                     "Set max_prepared_transactions to at least " + branches
                             + " for each instance of the service and restart the server, or set"
                             + " assent.participant.connections to a smaller number.");

@@ -80,7 +80,7 @@ final class ReadOnlySession {
         try {
             set(false);
         } catch (SQLException e) {
-            LOG.info("A connection is dropped because it would only read: {}", e.getMessage());
+            LOG.info("Discarding a connection that could not be reset to read-write: {}", e.getMessage());
         }
         if (readOnly) {
             connection.abort(Runnable::run);

@@ -52,8 +52,8 @@ public enum Schema {
                 }
                 if (left == 0) {
                     throw new StartupRefusedException(
-                            "The participant's tables could not be created: " + e.getMessage(),
-                            "Give the user the right to create tables, or create them by the script classpath:" + FOLDER
+                            "Unable to create the participant's tables: " + e.getMessage(),
+                            "Grant the database user permission to create tables, or run the script classpath:" + FOLDER
                                     + dialect.name() + ".sql and set assent.participant.schema=validate.");
                 }
             }

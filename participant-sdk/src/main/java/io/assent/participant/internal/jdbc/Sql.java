@@ -70,7 +70,7 @@ final class Sql {
         int hasMinor = connection.getMetaData().getDatabaseMinorVersion();
         if (hasMajor < major || hasMajor == major && hasMinor < minor) {
             throw new StartupRefusedException(
-                    "A branch is not safe in this database: it is of version " + hasMajor + "." + hasMinor + ".",
+                    "The SDK does not support this database version: " + hasMajor + "." + hasMinor + ".",
                     "Use " + dialect.versions() + ".");
         }
     }

@@ -86,7 +86,10 @@ final class XaBranch implements ResourceBranch {
         try {
             opened = database.pool().borrow(opening.until().left());
         } catch (SQLException e) {
-            LOG.warn("No connection for a branch: transaction={} cause={}", xid.transaction(), e.getMessage());
+            LOG.warn(
+                    "Failed to obtain a connection for a branch: transaction={} cause={}",
+                    xid.transaction(),
+                    e.getMessage());
             return Optional.of(Obstacle.FAILED);
         }
         try {
@@ -102,7 +105,7 @@ final class XaBranch implements ResourceBranch {
             if (e instanceof XAException refusal && refusal.errorCode == XAException.XAER_DUPID) {
                 return Optional.of(Obstacle.KEY_HELD); // MariaDB detects that another session uses this XID.
             }
-            LOG.warn("A branch could not be opened: transaction={}", xid.transaction(), e);
+            LOG.warn("Failed to open a branch: transaction={}", xid.transaction(), e);
             return Optional.of(Obstacle.FAILED);
         }
     }
@@ -122,7 +125,7 @@ final class XaBranch implements ResourceBranch {
         try {
             return !rowInserted || database.facts().isInside(connection(), xid.transaction());
         } catch (SQLException e) {
-            LOG.info("A branch is taken for broken: transaction={} cause={}", xid.transaction(), e.getMessage());
+            LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
             objection = e.getMessage();
             return false;
         }
@@ -138,7 +141,7 @@ final class XaBranch implements ResourceBranch {
         objection = null;
         XaLease open = lease;
         if (open == null) {
-            return refuse("its connection is gone");
+            return refuse("the branch has lost its connection");
         }
         if (!rowInserted) {
             return leaveReadOnly(open);
@@ -155,7 +158,7 @@ final class XaBranch implements ResourceBranch {
     }
 
     private String notIntact() {
-        return "an error or a statement inside it has undone its work, or ended it"
+        return "an error or a statement has rolled back or ended the branch's database transaction"
                 + (objection == null ? "" : ": " + objection);
     }
 
@@ -163,7 +166,7 @@ final class XaBranch implements ResourceBranch {
         try {
             int answer = open.session().resource().prepare(xid);
             if (answer != XAResource.XA_OK) {
-                refuse("XA prepare answered " + answer);
+                refuse("XA prepare returned " + answer);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
             }
         } catch (XAException e) {
@@ -183,10 +186,10 @@ final class XaBranch implements ResourceBranch {
         limitOwnCalls();
         try {
             if (database.dialect().hasUncommittedChanges(open.connection())) {
-                return refuse("it wrote although every method in it was declared read-only");
+                return refuse("the branch modified data although all of its methods are declared read-only");
             }
         } catch (SQLException e) {
-            return refuse("it could not be asked whether it wrote: " + e.getMessage(), e);
+            return refuse("the check for uncommitted changes failed: " + e.getMessage(), e);
         }
         rollBackLive();
         return PrepareResult.READ_ONLY;
@@ -197,7 +200,7 @@ final class XaBranch implements ResourceBranch {
     }
 
     private PrepareResult refuse(String why, @Nullable Exception cause) {
-        LOG.warn("A branch cannot be prepared: transaction={}: {}", xid.transaction(), why, cause);
+        LOG.warn("Failed to prepare a branch: transaction={}: {}", xid.transaction(), why, cause);
         objection = why;
         return PrepareResult.FAILED;
     }
@@ -251,7 +254,10 @@ final class XaBranch implements ResourceBranch {
             try {
                 endWork(held, XAResource.TMFAIL);
             } catch (XAException e) {
-                LOG.debug("A branch says that it is rolled back already: transaction={}", xid.transaction(), e);
+                LOG.debug(
+                        "XA end failed, probably because the branch is already rolled back: transaction={}",
+                        xid.transaction(),
+                        e);
             }
             resource.rollback(xid);
         });
@@ -317,7 +323,7 @@ final class XaBranch implements ResourceBranch {
             return facts(
                     database.facts().isForgotten(xid.transaction()) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
         } catch (SQLException | RuntimeException e) {
-            LOG.warn("The facts of a branch could not be read: transaction={}", xid.transaction(), e);
+            LOG.warn("Failed to read the stored state of a branch: transaction={}", xid.transaction(), e);
             return FactsRead.of(Facts.UNREADABLE);
         }
     }
@@ -331,7 +337,7 @@ final class XaBranch implements ResourceBranch {
         try {
             call.on(held.session().resource());
         } catch (XAException e) {
-            LOG.warn("A branch could not be ended: transaction={} code={}", xid.transaction(), e.errorCode, e);
+            LOG.warn("Failed to complete a branch: transaction={} code={}", xid.transaction(), e.errorCode, e);
             objection = words("XA completion", e);
             return false;
         }

@@ -53,10 +53,10 @@ final class XaDatabase implements BranchResource {
             prepared();
         } catch (DataAccessException e) {
             throw new StartupRefusedException(
-                    "The database does not tell which branches are prepared, so that none could be ended after a crash: "
+                    "Unable to list prepared transactions, so branches could not be recovered after a crash: "
                             + e.getMostSpecificCause().getMessage() + ".",
-                    "See that the XA data source reaches the same database as the participant's data source, and that its"
-                            + " user may list prepared transactions.");
+                    "Check that the XA data source connects to the same database as the participant's data"
+                            + " source, and that its user may list prepared transactions.");
         }
     }
 
@@ -102,7 +102,7 @@ final class XaDatabase implements BranchResource {
                 throw e;
             }
         } catch (SQLException | XAException e) {
-            throw new DataAccessResourceFailureException("The prepared branches could not be listed", e);
+            throw new DataAccessResourceFailureException("Failed to list the prepared branches", e);
         }
     }
 
@@ -175,10 +175,13 @@ final class XaDatabase implements BranchResource {
                     return Ending.UNKNOWN_BRANCH;
                 }
                 spare.discard();
-                LOG.warn("A prepared branch could not be ended: transaction={}", xid.transaction(), e);
+                LOG.warn("Failed to complete a prepared branch: transaction={}", xid.transaction(), e);
             }
         } catch (SQLException e) {
-            LOG.warn("No connection to end a prepared branch: transaction={}", xid.transaction(), e);
+            LOG.warn(
+                    "Failed to obtain a connection to complete a prepared branch: transaction={}",
+                    xid.transaction(),
+                    e);
         }
         return Ending.FAILED;
     }
@@ -187,9 +190,9 @@ final class XaDatabase implements BranchResource {
     public void forget(String horizon) {
         try {
             int rows = facts.forget(horizon);
-            LOG.debug("Rows of forgotten branches deleted: horizon={} rows={}", horizon, rows);
+            LOG.debug("Deleted expired branch records: horizon={} rows={}", horizon, rows);
         } catch (SQLException e) {
-            throw new DataAccessResourceFailureException("Rows of forgotten branches could not be deleted", e);
+            throw new DataAccessResourceFailureException("Failed to delete expired branch records", e);
         }
     }
 

@@ -125,7 +125,7 @@ final class XaPool implements AutoCloseable {
             }
             connection.close();
         } catch (SQLException e) {
-            LOG.debug("A connection could not be given back and was dropped", e);
+            LOG.debug("Discarded a connection that could not be returned to the pool", e);
         } finally {
             lent.decrementAndGet();
             released.run();
@@ -139,7 +139,7 @@ final class XaPool implements AutoCloseable {
     @Override
     public void close() {
         if (lent.get() > 0 && dialect.prepared() == Dialect.Prepared.LOST_WITH_CONNECTION) {
-            LOG.warn("{} branches are not decided; their connections stay open until the process ends", lent.get());
+            LOG.warn("{} branches are undecided. Their connections stay open until the process exits.", lent.get());
             return;
         }
         pool.close();

@@ -108,7 +108,7 @@ final class XaSession {
             }
             return true;
         } catch (SQLException e) {
-            LOG.debug("A connection is not used again", e);
+            LOG.debug("Discarding a connection that could not be reset", e);
             return false;
         }
     }
@@ -196,7 +196,7 @@ final class XaSession {
         try {
             if (promised) {
                 closeWanted = true;
-                LOG.info("A connection is not closed because it holds a prepared branch; it is when that is decided");
+                LOG.info("A connection holds a prepared branch and will be closed when the branch is decided");
             } else {
                 terminate();
             }
@@ -228,7 +228,7 @@ final class XaSession {
             case "setTransactionIsolation" -> {
                 // On H2 this would commit what the branch has done so far.
                 if (inBranch) {
-                    throw new SQLException("The isolation level of a branch is chosen when it is opened");
+                    throw new SQLException("The isolation level of an open branch cannot be changed");
                 }
                 isolation = Connection.TRANSACTION_NONE;
                 yield pass(method, args);

@@ -49,6 +49,6 @@ final class XaSessionSource extends AbstractDataSource {
 
     @Override
     public Connection getConnection(String username, String password) throws SQLException {
-        throw new SQLFeatureNotSupportedException("The user of a branch is that of the XADataSource");
+        throw new SQLFeatureNotSupportedException("Branches always connect as the user of the XADataSource");
     }
 }

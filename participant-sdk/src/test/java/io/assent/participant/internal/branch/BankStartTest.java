@@ -47,13 +47,13 @@ class BankStartTest {
     @Test
     void databaseBelongsToOneParticipantForGood() {
         Bank.start(coordinator, folder).close();
-        assertRefused("belongs to the participant \"bank-a\"", "assent.participant.id=bank-b");
+        assertRefused("belongs to participant \"bank-a\"", "assent.participant.id=bank-b");
     }
 
     @Test
     void participantThatOtherHostsReachNeedsASecret() {
         assertRefused(
-                "everybody could decide over its branches",
+                "could commit or roll back its branches",
                 "server.address=0.0.0.0",
                 "assent.participant.url=http://10.0.0.1:8091");
     }
@@ -71,7 +71,7 @@ class BankStartTest {
         assertThatThrownBy(() -> Bank.start(coordinator, folder, "assent.participant.url=http://bank_a:8091")
                         .close())
                 .rootCause()
-                .hasMessageContaining("assent.participant.url: the host of http://bank_a:8091 has an underscore");
+                .hasMessageContaining("assent.participant.url: the host of http://bank_a:8091 contains an underscore");
     }
 
     @Test

@@ -70,6 +70,10 @@ class ForeignBranchTest {
         assertThat(output.getAll().lines().filter(line -> line.contains("transaction=" + transaction)))
                 .singleElement()
                 .asString()
-                .contains("An operator must look", "participant=bank-a", "keeps its locks", "assent.coordinators");
+                .contains(
+                        "needs an operator's attention",
+                        "participant=bank-a",
+                        "holds its locks",
+                        "assent.coordinators");
     }
 }

@@ -68,7 +68,7 @@ class LateResultTest {
         assertThat(failure.getNow(new AssertionError("nothing was thrown")))
                 .isInstanceOf(IllegalTransactionStateException.class)
                 .hasMessageContaining("Work.branch")
-                .hasMessageContaining("comes later");
+                .hasMessageContaining("completes asynchronously");
         assertThat(bank.fact(transaction, "A")).isTrue();
         assertThat(bank.committed(account)).isFalse();
     }
@@ -122,7 +122,7 @@ class LateResultTest {
             return later;
         });
 
-        assertThat(failure.join()).hasMessageContaining("works only in a distributed transaction");
+        assertThat(failure.join()).hasMessageContaining("requires a distributed transaction");
         assertThat(bank.committed(account)).isFalse();
     }
 

@@ -153,7 +153,7 @@ class OwnBranchTest {
                             bank.bean(UnitsOfWork.class).enterMethod(other);
                             return 0;
                         })))
-                .hasMessageContaining("inside the Spring transaction of another");
+                .hasMessageContaining("inside a local transaction of another");
     }
 
     @Test

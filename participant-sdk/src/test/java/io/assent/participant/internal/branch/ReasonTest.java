@@ -102,14 +102,14 @@ class ReasonTest {
                             return 0;
                         }))
                 .member();
-        assertNo(member, output, "the resource could not prepare it: an error or a statement inside it");
+        assertNo(member, output, "the resource could not prepare it: an error or a statement has rolled back");
     }
 
     @Test
     void aPrepareAfterAnAbortIsToldOfIt(CapturedOutput output) {
         Member member = work();
         assertThat(send(abort(transaction, Bank.ID)).type()).isEqualTo("ACK");
-        assertThat(output.getAll()).doesNotContain("A branch does not commit: transaction=" + transaction);
+        assertThat(output.getAll()).doesNotContain("A branch will not commit: transaction=" + transaction);
         assertNo(member, output, "the coordinator told it to abort");
     }
 

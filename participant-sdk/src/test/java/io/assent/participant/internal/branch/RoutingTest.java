@@ -165,6 +165,6 @@ class RoutingTest {
         assertThatThrownBy(() -> Bank.start(coordinator, folder, Tenants.class).close())
                 .rootCause()
                 .isInstanceOf(StartupRefusedException.class)
-                .hasMessageContaining("The data source \"lazily\" chooses among several databases");
+                .hasMessageContaining("The data source \"lazily\" routes to several databases");
     }
 }

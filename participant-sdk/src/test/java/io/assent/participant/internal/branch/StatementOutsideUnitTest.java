@@ -165,7 +165,7 @@ class StatementOutsideUnitTest {
                     return 0;
                 }))
                 .isInstanceOf(WorkOutsideBranchException.class)
-                .hasMessageContaining("annotate the method that does it with @Transactional");
+                .hasMessageContaining("annotate the method with @Transactional");
         assertNothingChanged();
     }
 
@@ -177,7 +177,7 @@ class StatementOutsideUnitTest {
                     return 0;
                 }))
                 .isInstanceOf(WorkOutsideBranchException.class)
-                .hasMessageContaining("annotate the method that does it with @Branch");
+                .hasMessageContaining("annotate the method with @Branch");
         assertNothingChanged();
     }
 

@@ -115,7 +115,7 @@ class OtherClientsTest extends InitiatorFixture {
             bankA.answers(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
             assertThatThrownBy(() -> template.execute(context -> catchThrowable(call::getAsInt)))
                     .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("without an answer");
+                    .hasMessageContaining("without a response");
         });
     }
 

@@ -147,7 +147,7 @@ class PropagationTest extends InitiatorFixture {
 
         TransactionContext.Scope bound = ended[0].bind();
         try {
-            assertThatThrownBy(() -> call(bankA)).hasMessageContaining("has ended");
+            assertThatThrownBy(() -> call(bankA)).hasMessageContaining("has already ended");
         } finally {
             bound.close();
         }
@@ -162,7 +162,7 @@ class PropagationTest extends InitiatorFixture {
                     call(bankA);
                     return call(bankA);
                 }))
-                .hasMessageContaining("is over");
+                .hasMessageContaining("has timed out");
         assertThat(bankA.calls()).hasSize(1);
         assertThat(coordinator.asked()).contains("abort").doesNotContain("commit");
     }
@@ -216,7 +216,7 @@ class PropagationTest extends InitiatorFixture {
 
             assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                     .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("cannot be understood");
+                    .hasMessageContaining("has an invalid Assent-Branch header");
             assertThat(coordinator.asked()).containsExactly("begin", "abort");
         }
 
@@ -315,7 +315,7 @@ class PropagationTest extends InitiatorFixture {
                         return "swallowed";
                     }))
                     .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("without an answer");
+                    .hasMessageContaining("without a response");
             assertThat(coordinator.asked()).containsExactly("begin", "abort");
         }
 
@@ -336,7 +336,7 @@ class PropagationTest extends InitiatorFixture {
                             .execute(transaction ->
                                     retrying.post().uri(bankA.url()).retrieve().body(String.class)))
                     .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("without an answer");
+                    .hasMessageContaining("without a response");
         }
 
         @Test
@@ -428,7 +428,7 @@ class PropagationTest extends InitiatorFixture {
                         return "swallowed";
                     }))
                     .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("has lost the branch");
+                    .hasMessageContaining("has lost its branch");
 
             assertThat(coordinator.asked()).containsExactly("begin", "abort");
         }

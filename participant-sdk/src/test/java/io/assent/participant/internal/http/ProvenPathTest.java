@@ -120,7 +120,8 @@ class ProvenPathTest extends InitiatorFixture {
 
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
-                .hasMessageContaining("other work. bank-a executed 2 calls, and the answers of 1 were seen");
+                .hasMessageContaining(
+                        "other work. bank-a executed 2 calls, but the initiator received responses to only 1");
     }
 
     @ParameterizedTest

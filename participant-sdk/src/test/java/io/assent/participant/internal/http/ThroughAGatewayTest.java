@@ -73,7 +73,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining("middle worked in this transaction and its answer did not tell")
                 .hasMessageContaining("Assent-Branch")
-                .hasMessageContaining("Have gateways pass on response headers");
+                .hasMessageContaining("Configure gateways to forward response headers");
 
         assertThat(asked()).containsExactly("begin", "branches", "commit");
         assertThat(COORDINATOR.enlisted().getFirst().path("participant").asString())

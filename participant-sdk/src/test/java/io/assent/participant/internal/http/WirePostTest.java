@@ -62,6 +62,6 @@ class WirePostTest {
     void anAnswerThatIsTooLongIsNotReadToItsEnd() {
         assertThatIOException()
                 .isThrownBy(() -> ask(200_000, Duration.ofHours(1)))
-                .withMessageContaining("more than");
+                .withMessageContaining("the response exceeds");
     }
 }

@@ -53,6 +53,6 @@ class MariaDbBranchTest extends BranchContract {
         } finally {
             server().administer("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
         }
-        assertThat(output).contains("set innodb_flush_log_at_trx_commit=1");
+        assertThat(output).contains("Set innodb_flush_log_at_trx_commit=1");
     }
 }

@@ -40,7 +40,7 @@ class PostgresBranchTest extends BranchContract {
     void serverThatAllowsTooFewPreparedTransactionsIsRefusedAtStart() {
         assertThatThrownBy(() -> new Engine(url(), 65))
                 .isInstanceOf(StartupRefusedException.class)
-                .hasMessageContaining("allows 64 prepared transactions")
+                .hasMessageContaining("allows 64 concurrent prepared transactions")
                 .hasMessageContaining("max_prepared_transactions");
     }
 
