@@ -1,21 +1,23 @@
-# An Operation Object of OpenAPI for each route. ApiDescription adds what the code shows: parameters of the path, the
-# body of the request, the answer where none is named here, the words that a parameter may be, and the problems.
+# One OpenAPI Operation Object per route. ApiDescription adds what it can derive from the code: path parameters, the
+# request body, the response if none is listed here, the enum values of parameters, and the error responses.
 
 POST /v1/transactions:
   operationId: beginTransaction
   tags: [transactions]
   summary: Begin a transaction
-  description: 201 with the new transaction; with an Idempotency-Key that was used before, 200 with its transaction.
+  description: >-
+    Returns 201 with the new transaction. If the Idempotency-Key was used before, returns 200 with the existing
+    transaction.
   parameters:
     - name: Idempotency-Key
       in: header
-      description: 1 to 128 visible ASCII characters; the same key gives the same transaction
+      description: 1 to 128 visible ASCII characters. A retry with the same key returns the same transaction.
   responses:
     "201":
       description: The new transaction
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "200":
-      description: The transaction that this Idempotency-Key began before
+      description: The existing transaction for this Idempotency-Key
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
 
 POST /v1/transactions/{id}/branches:
@@ -23,43 +25,46 @@ POST /v1/transactions/{id}/branches:
   tags: [transactions]
   summary: Enlist a branch
   description: >-
-    201 with the new branch, or 200 when it is enlisted already in the same way; 409 when the transaction is no longer
-    active.
+    Returns 201 with the new branch, 200 if the branch is already enlisted with the same values, or 409 if the
+    transaction is no longer active.
   responses:
     "201":
       description: The new branch
       content: {application/json: {schema: {$ref: "#/components/schemas/BranchView"}}}
     "200":
-      description: The branch, which is enlisted already
+      description: The branch was already enlisted
       content: {application/json: {schema: {$ref: "#/components/schemas/BranchView"}}}
 
 POST /v1/transactions/{id}/commit:
   operationId: commitTransaction
   tags: [transactions]
-  summary: Ask for commit
-  description: "200: it committed. 409 transaction-aborted: it aborted. 202: not known yet, ask again."
+  summary: Commit a transaction
+  description: >-
+    Returns 200 if the transaction committed, or 409 transaction-aborted if it aborted. Returns 202 if the outcome is
+    not known yet, in which case the client retries the request.
   responses:
     "200":
-      description: It committed; state tells whether every branch has acknowledged
+      description: The transaction committed. Its state shows whether every branch has acknowledged.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: Its outcome is not known yet
+      description: The outcome is not known yet
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
 
 POST /v1/transactions/{id}/abort:
   operationId: abortTransaction
   tags: [transactions]
-  summary: Ask for abort
+  summary: Abort a transaction
   description: >-
-    200: it aborted. 409 already-committed: it committed. 202: not known yet, ask again. Pass in branches the members of
-    the Assent-Branch headers that you received: who is not enlisted is told at once too, and frees what it holds. One
-    that is named wrongly is left out.
+    Returns 200 if the transaction aborted, or 409 already-committed if it committed. Returns 202 if the outcome is not
+    known yet, in which case the client retries the request. List the branches from the Assent-Branch response headers
+    in "branches", so that participants that are not enlisted are also notified immediately and release their locks.
+    Invalid entries are skipped.
   responses:
     "200":
-      description: It aborted
+      description: The transaction aborted
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: Its outcome is not known yet
+      description: The outcome is not known yet
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
 
 POST /v1/batch:
@@ -67,12 +72,13 @@ POST /v1/batch:
   tags: [transactions]
   summary: Begin, commit and abort several transactions
   description: >-
-    Up to 256 requests in one. Each is answered as it would be alone, by a line of JSON of its own that comes as soon as
-    it is ready; request is its place in the batch, from 0. One that is refused or fails does not touch the others. When
-    the answer ends before the line of a request, repeat the request as you would have repeated it alone.
+    Submits up to 256 independent requests. Each produces the same result as the individual request, streamed as one
+    line of JSON as soon as it is ready. The "request" field is the zero-based index in the batch. A rejected or failed
+    request does not affect the others. If the response ends without a line for a request, retry that request as you
+    would an individual one.
   responses:
     "200":
-      description: "A line for each request, in any order: each is a BatchAnswer, the whole is not JSON"
+      description: "Newline-delimited JSON with one BatchAnswer per request, in any order"
       content: {application/x-ndjson: {schema: {type: string, format: binary}}}
 
 GET /v1/transactions/{id}:
@@ -80,32 +86,32 @@ GET /v1/transactions/{id}:
   tags: [transactions]
   summary: Read a transaction
   description: >-
-    200 with the transaction; 202 with state PENDING while this node cannot tell; 404 when it was never begun; 410 when
-    it is older than what the cluster remembers.
+    Returns 200 with the transaction, 202 with state PENDING while this node cannot determine the state, 404 if the
+    transaction never began, or 410 if it is older than the retention period.
   parameters:
-    - {name: consistency, in: query, description: "linearizable (default), bounded or local"}
+    - {name: consistency, in: query, description: "The consistency level: linearizable (default), bounded or local"}
     - name: minIndex
       in: query
-      description: log index that the answer must reflect at least
+      description: The minimum log index that the response must reflect
       schema: {type: integer, format: int64}
   responses:
     "200":
       description: The transaction
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: This node cannot tell now; state is PENDING
+      description: This node cannot determine the state yet and reports PENDING
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
 
 GET /v1/transactions/{id}/events:
   operationId: getEvents
   tags: [transactions]
-  summary: What happened to a transaction
+  summary: Get the timeline of a transaction
   description: >-
-    Its begin, votes, decision, acknowledgements, tries in vain and all else that its leaders noted, in this order.
-    complete is false when something may be missing.
+    Returns the events that the leaders recorded, in order, such as the begin, votes, decision, acknowledgements and
+    failed deliveries. "complete" is false if events may be missing.
   responses:
     "200":
-      description: What is known; no events when nothing is
+      description: The known events, which may be none
       content: {application/json: {schema: {$ref: "#/components/schemas/EventsView"}}}
 
 GET /v1/transactions:
@@ -113,111 +119,116 @@ GET /v1/transactions:
   tags: [transactions]
   summary: Find transactions
   description: >-
-    Those of the whole cluster that are open, or ended lately, newest first. attention tells which need somebody, why,
-    and what to do. A node that did not answer is named in missing. With Accept: text/csv it is a table.
+    Searches the whole cluster for open and recently finished transactions, newest first. "attention" explains why a
+    transaction needs an operator and what to do. Nodes that did not respond are listed in "missing". Send Accept:
+    text/csv to receive CSV.
   parameters:
     - name: state
       in: query
       description: "ACTIVE, PREPARING, PRE_COMMITTING, COMMITTING, ABORTING, COMMITTED or ABORTED"
     - {name: outcome, in: query, description: COMMITTED or ABORTED}
-    - {name: attention, in: query, description: "a code of attention, or ANY for all that need somebody"}
+    - {name: attention, in: query, description: "An attention code, or ANY for all transactions that need attention"}
     - {name: protocol, in: query, description: "TWO_PHASE, THREE_PHASE or PAXOS_COMMIT"}
-    - {name: participant, in: query, description: id of a participant that has a branch}
-    - {name: name, in: query, description: the whole name that its begin gave}
-    - {name: initiator, in: query, description: the whole initiator that its begin gave}
+    - {name: participant, in: query, description: The ID of a participant that has a branch}
+    - {name: name, in: query, description: The exact transaction name}
+    - {name: initiator, in: query, description: The exact initiator name}
     - name: label
       in: query
-      description: a label as name:value; may be given several times
+      description: A label in the form key:value. Can be specified several times.
       schema: {type: array, items: {type: string}}
-    - {name: from, in: query, description: begun at this instant or later, schema: {type: string, format: date-time}}
-    - {name: to, in: query, description: begun before this instant, schema: {type: string, format: date-time}}
-    - {name: olderThan, in: query, description: "begun so long ago or longer, such as PT30S"}
+    - {name: from, in: query, description: Earliest begin time (inclusive), schema: {type: string, format: date-time}}
+    - {name: to, in: query, description: Latest begin time (exclusive), schema: {type: string, format: date-time}}
+    - {name: olderThan, in: query, description: "The minimum age, such as 30s or PT30S"}
     - name: limit
       in: query
-      description: "how many at most, 1 to 500; 50 by default"
+      description: "The maximum number of results, from 1 to 500. Defaults to 50."
       schema: {type: integer, format: int32}
-    - {name: cursor, in: query, description: next of the answer before}
+    - {name: cursor, in: query, description: The value of "next" in the previous response}
   responses:
     "200":
-      description: What was found; next is the cursor for those that follow
+      description: The matching transactions and the cursor for the next page
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionsView"}}}
 
 GET /v1/events:
   operationId: watchEvents
   tags: [transactions]
-  summary: What happens to transactions, as it happens
+  summary: Stream transaction events
   description: >-
-    Server-Sent Events of the whole cluster, each a LiveEventView in JSON. Filters are state, outcome, protocol,
-    participant, name, initiator and label, as in a search. Who reads too slowly gets a last event of type end.
+    Streams the events of the whole cluster as Server-Sent Events, each a LiveEventView in JSON. Supports the search
+    filters state, outcome, protocol, participant, name, initiator and label. A client that reads too slowly receives a
+    final event of type "end".
   responses:
     "200":
-      description: The events from now on
+      description: The events that occur after the request
       content: {text/event-stream: {schema: {$ref: "#/components/schemas/LiveEventView"}}}
 
 POST /v1/transactions/{id}/resolution:
   operationId: resolveBranch
   tags: [transactions]
-  summary: Resolve a branch by hand
+  summary: Resolve a branch manually
   description: >-
-    Ends a heuristic outcome, or the waiting for a participant that will never confirm a commit. Name in outcome what
-    the data of the branch are now. The outcome of the transaction stands. 409 nothing-to-resolve: the branch waits for
-    nobody, or the transaction is undecided.
+    Resolves a heuristic outcome, or stops waiting for a participant that will never acknowledge a commit. Set "outcome"
+    to the actual state of the branch's data. The outcome of the transaction does not change. Returns 409
+    nothing-to-resolve if the branch needs no resolution or the transaction is undecided.
   responses:
     "200":
-      description: It is resolved, now or before
+      description: The branch was resolved by this or an earlier request
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: Another operator must send the same (assent.security.two-person)
+      description: A second operator must submit the same resolution (assent.security.two-person)
       content: {application/json: {schema: {$ref: "#/components/schemas/ConfirmationView"}}}
 
 POST /v1/outcomes/lookup:
   operationId: lookUpOutcomes
   tags: [outcomes]
   summary: Look up the outcomes of branches
-  description: "One answer for each branch, in the order asked: COMMITTED, ABORTED, PENDING or EXPIRED."
+  description: "Returns one outcome per branch, in request order: COMMITTED, ABORTED, PENDING or EXPIRED."
 
 POST /v1/acceptor/votes:
   operationId: bringVotes
   tags: [acceptors]
-  summary: Bring votes to an acceptor of PAXOS_COMMIT
+  summary: Submit votes to a Paxos Commit acceptor
   description: >-
-    Each vote is a YES of a branch that is durably prepared. One answer for each vote, in the order given; an accepted
-    one is on the acceptor's disk. When another acceptor is meant than answers here, none is accepted.
+    Each vote is a YES from a durably prepared branch. Returns one result per vote, in request order. The acceptor
+    persists a vote before it reports it as accepted. If the request addresses a different acceptor, no vote is
+    accepted.
 
 GET /v1/participants:
   operationId: getParticipants
   tags: [participants]
-  summary: Endpoints of participants, those in trouble first
+  summary: List participant endpoints
   description: >-
-    How each endpoint answers, how many messages wait for it, and the oldest transaction in which it owes an answer; as
-    the node sees it that has most trouble with it.
+    Returns the state of each endpoint, its number of pending messages, and the oldest transaction that is awaiting its
+    response. Unhealthy endpoints come first. If the nodes disagree, the worst state is reported.
 
 GET /v1/cluster:
   operationId: getCluster
   tags: [cluster]
-  summary: Nodes, groups, leaders, terms and lag
-  description: As this node sees them; a node that gives no answer is DOWN.
+  summary: Get the cluster status
+  description: >-
+    Returns the nodes, groups, leaders, terms and replication lag as seen by this node. A node that does not respond is
+    reported as DOWN.
 
 GET /v1/cluster/slots:
   operationId: getSlots
   tags: [cluster]
-  summary: Which group begins the transactions of which hash slots
+  summary: Get the assignment of hash slots to groups
 
 GET /v1/keys:
   operationId: getKeys
   tags: [cluster]
-  summary: Public keys of the coordinators
-  description: Each coordinator signs what it sends to participants, and has a new key after each start.
+  summary: Get the public keys of the coordinators
+  description: Each coordinator signs its requests to participants and generates a new key at every start.
 
 POST /v1/cluster/groups/{group}/snapshot:
   operationId: backUpGroup
   tags: [cluster]
-  summary: Back a group up
+  summary: Back up a group
   description: >-
-    A file that holds every outcome told before the call, while the group goes on. With one of each group a cluster that
-    has lost its data is restored.
+    Returns a file that contains every outcome reported before this request. The group remains available during the
+    backup. Restoring a cluster that has lost its data requires one backup of each group.
   parameters:
-    - {name: consistency, in: query, description: "local: what this node has, also when there is no leader"}
+    - {name: consistency, in: query, description: "linearizable (default), or local to back up this node's replica even if there is no leader"}
   responses:
     "200":
       description: The backup
@@ -226,9 +237,9 @@ POST /v1/cluster/groups/{group}/snapshot:
 POST /v1/cluster/groups/{group}/leader:
   operationId: chooseLeader
   tags: [cluster]
-  summary: Have another node lead a group
-  description: Answered when the leader has begun to hand over; GET /v1/cluster shows who leads.
+  summary: Transfer the leadership of a group
+  description: Returns once the transfer has started. GET /v1/cluster shows the current leader.
   responses:
     "202":
-      description: The leader hands over, if that node is in contact with it
+      description: The transfer has started. It succeeds only if the leader can reach the target node.
       content: {application/json: {schema: {type: object}}}

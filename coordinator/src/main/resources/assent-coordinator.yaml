@@ -1,4 +1,4 @@
-# Defaults of a coordinator: one node on loopback. Every assent.* property is documented in the IDE and in the manual.
+# Default configuration: a single node on loopback. See docs/reference/configuration.md for the assent.* properties.
 spring:
   application:
     name: assent-coordinator
@@ -16,14 +16,14 @@ server:
   address: 127.0.0.1
   port: 8080
   shutdown: graceful
-  # 128 members of Assent-Branch, and the URL of any client, fit easily.
+  # Large enough for an Assent-Branch header with 128 members and for any request URL.
   max-http-request-header-size: 16KB
   tomcat:
     connection-timeout: 20s
     max-connections: 8192
-    # A connection that finds this queue full is tried again by its client only after a second.
+    # When this backlog is full, a client retries its connection only after one second.
     accept-count: 1024
-    # A new connection, or new buffers for a request, cost more than a transaction.
+    # Opening a connection or allocating request buffers costs more than a transaction does.
     max-keep-alive-requests: 10000
     processor-cache: 512
     max-swallow-size: 2MB
@@ -32,7 +32,7 @@ management:
   metrics:
     system:
       diskspace:
-        # The volume that matters, wherever the process was started.
+        # Report the data volume instead of the working directory.
         paths: ${assent.node.data-dir:./data}
   endpoints:
     web:
@@ -51,12 +51,12 @@ management:
           include: livenessState
         readiness:
           include: readinessState, replay
-        # For operators: behind the secret, where there is one.
+        # For operators. Requires authentication if a secret is configured.
         cluster:
           include: groups
           show-components: always
           show-details: always
-  # Only what this node itself is; whether a participant or a disk elsewhere is well is no reason to restart it.
+  # Report only this node's own health. A failed participant or remote disk is no reason to restart the node.
   health:
     defaults:
       enabled: false
@@ -66,17 +66,17 @@ management:
       enabled: true
 
 springdoc:
-  # Nothing but the API: the actuator has its own description.
+  # Document only the REST API, not the actuator endpoints.
   paths-to-match: /v1/**
   default-produces-media-type: application/json
   swagger-ui:
     path: /swagger-ui.html
 
 logging:
-  # JSON instead: logging.structured.format.console=ecs (or logstash, gelf); the transaction id is a field of it.
+  # For JSON logs, set logging.structured.format.console to ecs, logstash or gelf. They include the transaction ID.
   pattern:
     correlation: "[%X{transaction:-}] "
   level:
     org.apache.ratis: warn
-    # It recommends to switch the description of the API off; here it is part of the product.
+    # Suppresses the advice to disable the API documentation, which is part of the product.
     org.springdoc.core.events.SpringDocAppInitializer: error

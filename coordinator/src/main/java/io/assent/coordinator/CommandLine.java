@@ -7,31 +7,33 @@ import org.jspecify.annotations.Nullable;
 final class CommandLine {
 
     private static final String HELP = """
-            Usage: java -jar assent-coordinator.jar [--SETTING=VALUE]...
+            Usage: java -jar assent-coordinator.jar [--PROPERTY=VALUE]...
                    java -jar assent-coordinator.jar --help | --version
 
-            Starts one coordinator. Without settings it is a cluster of its own, on http://127.0.0.1:8080 with its data
-            in ./data. What most clusters set:
+            Starts a coordinator node. By default, it runs as a single-node cluster on http://127.0.0.1:8080 and stores
+            its data in ./data.
 
-              server.port                       port of the REST API (8080)
-              server.address                    address that it listens on (127.0.0.1); another one needs a secret
-              assent.security.secret-file       file with the secret of coordinators, participants and clients
-              assent.delivery.allowed-hosts     hosts of the participants, as *.bank.internal or 10.1.0.0/16
-              assent.node.id                    name of this node (n1)
-              assent.node.data-dir              directory of its log (./data)
-              assent.cluster.nodes[0].id        the nodes, this one included, each with its id,
-              assent.cluster.nodes[0].url         the URL of its REST API,
-              assent.cluster.nodes[0].raft        and host:port of its log; then [1], [2]
-              assent.raft.ssl-bundle            certificate by which the nodes know each other
-              assent.log.retention              how long outcomes are kept (24h)
-              assent.cluster.join               URL of another node, for one that comes back without its data
-              assent.cluster.restore            directory of backups, for the first node of a cluster without any data
+            Common properties (defaults in parentheses):
 
-            Each is an argument (--assent.node.id=n1), a variable of the environment (ASSENT_NODE_ID=n1), or a line of
+              server.port                       Port of the REST API (8080)
+              server.address                    Bind address (127.0.0.1); a non-loopback address requires a secret
+              assent.security.secret-file       File with the secret shared by coordinators, participants and clients
+              assent.delivery.allowed-hosts     Allowed participant hosts, such as *.bank.internal or 10.1.0.0/16
+              assent.node.id                    ID of this node (n1)
+              assent.node.data-dir              Data directory of this node (./data)
+              assent.cluster.nodes[0].id        ID of the first node; list every node, including this one, as [1], [2]
+              assent.cluster.nodes[0].url       Base URL of that node's REST API
+              assent.cluster.nodes[0].raft      Raft address of that node, as host:port
+              assent.raft.ssl-bundle            SSL bundle for mutual TLS on Raft connections
+              assent.log.retention              Retention period of transaction outcomes (24h)
+              assent.cluster.join               URL of another node, to rejoin after this node has lost its data
+              assent.cluster.restore            Backup directory, to restore a cluster that has lost all its data
+
+            Set a property as an argument (--assent.node.id=n1), as an environment variable (ASSENT_NODE_ID=n1), or in
             application.yaml or application.properties in the working directory or in ./config.
 
             See docs/operating/cluster.md to run a cluster, and docs/reference/configuration.md for all properties.
-            A running node serves its API documentation at /swagger-ui.html.
+            A running node serves the console at /console/ and the API documentation at /swagger-ui.html.
             """;
 
     private CommandLine() {}
@@ -46,7 +48,7 @@ final class CommandLine {
 
     private static String version() {
         String built = CommandLine.class.getPackage().getImplementationVersion();
-        return "Assent coordinator " + (built == null ? "(not built as a jar)" : built) + ", Java " + Runtime.version()
+        return "Assent coordinator " + (built == null ? "(development build)" : built) + ", Java " + Runtime.version()
                 + "\n";
     }
 }

@@ -65,8 +65,8 @@ final class EngineLifecycle implements SmartLifecycle {
         }
         running = true;
         if (alone) {
-            LOG.info("This node is alone: what it acknowledges is durable, but while it is down nothing is decided and"
-                    + " nobody is answered. A cluster of three nodes (assent.cluster.nodes) survives the loss of one.");
+            LOG.info(
+                    "Running as a single node. Acknowledged decisions are durable, but no transaction can complete while this node is down. Configure three nodes in assent.cluster.nodes to tolerate one node failure.");
         }
     }
 

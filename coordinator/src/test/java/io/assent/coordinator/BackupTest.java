@@ -46,7 +46,7 @@ class BackupTest {
         group.hasApplied(FakeGroup.INDEX - 1);
 
         assertThat(api.post(SNAPSHOT, "").expect(ProblemType.NOT_READY).text("/detail"))
-                .contains("the leader " + FakeGroup.INDEX);
+                .contains("the leader is at index " + FakeGroup.INDEX);
     }
 
     @Test

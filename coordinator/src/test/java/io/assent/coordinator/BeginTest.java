@@ -214,6 +214,6 @@ class BeginTest {
         assertThat(api.post(PATH, "{'protocol':'PAXOS_COMMIT'}")
                         .expect(ProblemType.NOT_READY)
                         .text("/detail"))
-                .contains("each replica");
+                .contains("every replica");
     }
 }

@@ -133,7 +133,7 @@ class CommonRulesTest {
         Api.Reply reply = api.get("/v1/transactions/" + elsewhere).expect(ProblemType.EXPIRED);
 
         assertThat(reply.text("/transaction")).isEqualTo(elsewhere.toString());
-        assertThat(reply.text("/detail")).contains("never presume");
+        assertThat(reply.text("/detail")).contains("Do not assume an outcome");
     }
 
     @Test
@@ -186,7 +186,7 @@ class CommonRulesTest {
         Api.Reply reply = api.post("/v1/transactions/" + id + "/commit", "").expect(500);
 
         assertThat(reply.header("Content-Type")).contains("application/problem+json");
-        assertThat(reply.text("/detail")).contains("not known");
+        assertThat(reply.text("/detail")).contains("may or may not have taken effect");
         assertThat(reply.response().body()).doesNotContain("Exception");
     }
 }

@@ -132,7 +132,7 @@ class EnlistTest {
 
         Api.Reply reply = api.post(path(), BRANCH).expect(ProblemType.TOO_LARGE);
 
-        assertThat(reply.response().body()).contains("has 128 branches", "assent.limits.branches");
+        assertThat(reply.response().body()).contains("maximum of 128 branches", "assent.limits.branches");
     }
 
     @ParameterizedTest

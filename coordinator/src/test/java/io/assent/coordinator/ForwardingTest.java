@@ -327,12 +327,12 @@ class ForwardingTest {
             Api.Reply reply = send(path, "GET").expect(200);
 
             assertThat(reply.text("/missing/0/node")).isEqualTo("n2");
-            assertThat(reply.text("/missing/0/reason")).isEqualTo("It answered 404.");
+            assertThat(reply.text("/missing/0/reason")).isEqualTo("The node responded with status 404.");
         }
 
         OTHER.stubFor(get(anyUrl()).willReturn(okJson("{}").withFixedDelay(10_000)));
         assertThat(send("/v1/transactions", "GET").expect(200).text("/missing/0/reason"))
-                .isEqualTo("It gave no answer within 2.0 s.");
+                .isEqualTo("The node did not respond within 2.0 s.");
     }
 
     @Test

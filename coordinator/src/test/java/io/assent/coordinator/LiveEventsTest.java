@@ -84,7 +84,7 @@ class LiveEventsTest {
             assertThat(api.get("/v1/events?" + filter)
                             .expect(ProblemType.INVALID_REQUEST)
                             .text("/errors/0/message"))
-                    .contains("is no filter; there are state, outcome");
+                    .contains("is not a supported filter; use one of state, outcome");
         }
     }
 

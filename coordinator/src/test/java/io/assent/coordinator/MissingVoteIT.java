@@ -66,12 +66,14 @@ class MissingVoteIT {
     /** What endpoints do instead of replying, and what is said of it. */
     private static Map<String, String> troubles() {
         Map<String, String> troubles = new LinkedHashMap<>();
-        troubles.put(answering("/nobody", aResponse().withStatus(404)), "answered 404: no participant listens");
-        troubles.put(answering("/secret", aResponse().withStatus(401)), "answered 401: it was sent no secret");
-        troubles.put(answering("/moved", aResponse().withStatus(302)), "answered 302: redirects are not followed");
-        troubles.put(answering("/page", aResponse().withBody("<html>")), "something else than {\"replies\":[...]}");
-        troubles.put(answering("/empty", okJson("{\"replies\":[]}")), "answered 200 without a reply to this message");
-        troubles.put(answering("/slow", aResponse().withFixedDelay(60_000)), "has not answered a request for ");
+        troubles.put(
+                answering("/nobody", aResponse().withStatus(404)), "returned HTTP 404: no participant is listening");
+        troubles.put(answering("/secret", aResponse().withStatus(401)), "returned HTTP 401: it was sent no secret");
+        troubles.put(answering("/moved", aResponse().withStatus(302)), "returned HTTP 302: redirects are not followed");
+        troubles.put(answering("/page", aResponse().withBody("<html>")), "not JSON of the form {\"replies\":[...]}");
+        troubles.put(
+                answering("/empty", okJson("{\"replies\":[]}")), "returned HTTP 200 without a reply to this message");
+        troubles.put(answering("/slow", aResponse().withFixedDelay(60_000)), "has not responded to a request for ");
         troubles.put("http://127.0.0.1:" + Ports.free() + "/", "refused the connection (");
         return troubles;
     }
@@ -92,7 +94,8 @@ class MissingVoteIT {
             Api.Reply reply = api.post(path + "/commit", "").expect(ProblemType.TRANSACTION_ABORTED);
             assertThat(reply.text("/reason/code")).isEqualTo("UNREACHABLE");
             assertThat(reply.text("/reason/branch")).isEqualTo("lost");
-            assertThat(reply.text("/reason/message")).contains("no vote in time. Its endpoint " + endpoint + " ", did);
+            assertThat(reply.text("/reason/message"))
+                    .contains("No vote arrived before the deadline. Its endpoint " + endpoint + " ", did);
             assertThat(api.get(path).text("/branches/1/lastError")).startsWith("Its endpoint " + endpoint);
         });
     }

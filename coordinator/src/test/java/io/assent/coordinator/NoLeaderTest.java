@@ -72,7 +72,7 @@ class NoLeaderTest {
 
         Api.Reply reply = api.post("/v1/transactions/" + id + action, body).expect(ProblemType.NO_QUORUM);
 
-        assertThat(reply.text("/detail")).contains("Repeat the same request");
+        assertThat(reply.text("/detail")).contains("Retry the same request");
         assertThat(group.asked()).isEmpty();
     }
 
@@ -82,7 +82,7 @@ class NoLeaderTest {
 
         Api.Reply reply = api.post("/v1/transactions", "").expect(ProblemType.NO_QUORUM);
 
-        assertThat(reply.text("/detail")).contains("Repeat the same request");
+        assertThat(reply.text("/detail")).contains("Retry the same request");
         assertThat(group.asked()).isEmpty();
     }
 

@@ -44,7 +44,7 @@ class OverloadTest {
             }
 
             Api.Reply refused = api.post("/v1/transactions", "{}").expect(ProblemType.OVERLOADED);
-            assertThat(refused.text("/detail")).contains("nothing was begun");
+            assertThat(refused.text("/detail")).contains("No transaction was started");
             assertThat(api.post("/v1/batch", "{'requests':[{'begin':{}}]}")
                             .response()
                             .body())

@@ -46,7 +46,7 @@ class ParticipantRightsTest {
 
     private static void assertNames(Api.Reply refused, String right) {
         assertThat(refused.text("/detail"))
-                .contains("The client \"bank\" has no right to")
+                .contains("The client \"bank\" is not permitted to")
                 .contains(right);
     }
 

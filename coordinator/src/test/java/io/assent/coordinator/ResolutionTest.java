@@ -88,11 +88,11 @@ class ResolutionTest {
         Api.Reply refused = resolve(TOLD).expect(ProblemType.NOTHING_TO_RESOLVE);
 
         assertThat(refused.text("/current/outcome")).isEqualTo("COMMITTED");
-        assertThat(refused.text("/detail")).contains("COMMITTED, which is final");
+        assertThat(refused.text("/detail")).contains("COMMITTED and this branch needs no resolution");
         group.answers(new LeaderAnswer.Refused(
                 RequestRefusal.NOTHING_TO_RESOLVE, FakeGroup.transaction(id, Transaction.State.PREPARING, null)));
         assertThat(resolve(TOLD).expect(ProblemType.NOTHING_TO_RESOLVE).text("/detail"))
-                .contains("no outcome yet");
+                .contains("is undecided");
     }
 
     @Test

@@ -176,7 +176,7 @@ class RouteAccessTest {
                     assertThat(reply.header("Assent-Caller")).contains(role.name());
                 } else {
                     assertThat(reply.expect(ProblemType.FORBIDDEN).text("/detail"))
-                            .contains("\"" + role + "\" has no right to")
+                            .contains("\"" + role + "\" is not permitted to")
                             .contains(expected.replace(" ", " or "));
                 }
             }

@@ -139,7 +139,7 @@ class SearchTest {
                 .expect(ProblemType.INVALID_REQUEST);
 
         assertThat(reply.fields()).containsExactlyInAnyOrder("state", "particpant", "limit");
-        assertThat(reply.response().body()).contains("ACTIVE, PREPARING,", "participant", "from 1 to 500");
+        assertThat(reply.response().body()).contains("ACTIVE, PREPARING,", "participant", "between 1 and 500");
     }
 
     @Test
@@ -174,7 +174,7 @@ class SearchTest {
         assertThat(ids(reply)).containsExactly(id.toString());
         assertThat(reply.text("/transactions/0/attention/code")).isEqualTo("NO_QUORUM");
         assertThat(reply.text("/missing/0/node")).isEqualTo("n1");
-        assertThat(reply.text("/missing/0/reason")).contains("no leader of group 0");
+        assertThat(reply.text("/missing/0/reason")).contains("No leader was found for group 0");
     }
 
     @Test

@@ -45,7 +45,7 @@ class StartupTest {
 
     @Test
     void refusesToServeOthersWithoutASecret(CapturedOutput output) {
-        assertRefused(output, "without a shared secret", "--server.address=0.0.0.0");
+        assertRefused(output, "without authentication", "--server.address=0.0.0.0");
         assertThat(output.getAll()).contains("assent.security.open=true");
     }
 
@@ -100,8 +100,8 @@ class StartupTest {
                 "--assent.node.id=a b|assent.node.id must be",
                 "--assent.cluster.groups=0|assent.cluster.groups must be",
                 "--assent.cluster.nodes[0].id=n9|assent.cluster.nodes[0].url must be",
-                "--assent.cluster.join=http://node_b:8080|assent.cluster.join names the host node_b, and the host of a URL",
-                "--assent.limits.timeout=1ms|assent.limits.timeout must lie",
+                "--assent.cluster.join=http://node_b:8080|assent.cluster.join names the host node_b, but a host name in a URL",
+                "--assent.limits.timeout=1ms|assent.limits.timeout must be between",
                 "--assent.reads.bounded=0s|assent.reads.bounded must be",
                 "--assent.limits.body=none|assent.limits.body",
                 "--assent.limits.branches=1024|assent.limits.branches must be at most 221 while assent.limits.endpoint"
@@ -118,7 +118,7 @@ class StartupTest {
                 "--assent.cluster.nodes[0].id=n7",
                 "--assent.cluster.nodes[0].url=http://127.0.0.1:1",
                 "--assent.cluster.nodes[0].raft=127.0.0.1:2");
-        assertThat(output.getAll()).contains("No node of assent.cluster.nodes has this id");
+        assertThat(output.getAll()).contains("No entry of assent.cluster.nodes has this ID");
     }
 
     @Test
@@ -133,7 +133,7 @@ class StartupTest {
                 "--assent.cluster.nodes[1].id=n2",
                 "--assent.cluster.nodes[1].url=http://127.0.0.1:3",
                 "--assent.cluster.nodes[1].raft=127.0.0.1:4");
-        assertThat(output.getAll()).contains("URL of another one of assent.cluster.nodes");
+        assertThat(output.getAll()).contains("URL of another node in assent.cluster.nodes");
     }
 
     @Test

@@ -48,7 +48,7 @@ class StuckTransactionIT {
                     assertThat(reply.text("/transactions/0/attention/code")).isEqualTo("WAITS_FOR_ACK");
                     assertThat(reply.text("/transactions/0/attention/branch")).isEqualTo("bank-b");
                     assertThat(reply.text("/transactions/0/attention/message"))
-                            .contains("answered 404: no participant listens");
+                            .contains("returned HTTP 404: no participant is listening");
                     assertThat(reply.text("/transactions/0/attention/remedy")).contains(endpoint);
                     assertThat(reply.body().path("missing")).isEmpty();
                 });

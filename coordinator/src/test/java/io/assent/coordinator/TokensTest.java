@@ -127,7 +127,7 @@ class TokensTest {
         assertThat(api.post("/v1/transactions", "{}", onCall)
                         .expect(ProblemType.FORBIDDEN)
                         .text("/detail"))
-                .contains("\"anna\" has no right", "INITIATOR");
+                .contains("\"anna\" is not permitted", "INITIATOR");
         api.post("/v1/transactions", "{}", payments).expect(ProblemType.OVERLOADED);
         api.get("/v1/participants", payments).expect(ProblemType.FORBIDDEN);
     }

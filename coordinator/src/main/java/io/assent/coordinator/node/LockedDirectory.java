@@ -56,15 +56,15 @@ public final class LockedDirectory implements AutoCloseable {
             throw unusable(directory, e);
         }
         throw new StartupRefusedException(
-                "Another process uses the directory " + directory + ".",
-                "Stop it, or give this node a directory of its own: assent.node.data-dir.");
+                "The directory " + directory + " is in use by another process.",
+                "Stop the other process, or set assent.node.data-dir to a different directory.");
     }
 
     /** Creates the startup failure for a directory that cannot be read or written. */
     public static StartupRefusedException unusable(Path directory, IOException cause) {
         return new StartupRefusedException(
                 "The directory " + directory + " cannot be used: " + cause + ".",
-                "Check that it is mounted, its owner and its rights; assent.node.data-dir says where it is.",
+                "Check that the volume is mounted and that the directory's owner and permissions allow access. The location is set by assent.node.data-dir.",
                 cause);
     }
 
@@ -73,7 +73,7 @@ public final class LockedDirectory implements AutoCloseable {
         try {
             lock.close();
         } catch (IOException e) {
-            throw new IllegalStateException("The lock of a directory cannot be released", e);
+            throw new IllegalStateException("Failed to release the directory lock", e);
         }
     }
 }

@@ -23,7 +23,7 @@ final class OrderlyEnd implements ProcessEnd {
     @Override
     public void because(String reason, @Nullable Throwable cause) {
         if (ending.compareAndSet(false, true)) {
-            LOG.error("This node ends: {}", reason, cause);
+            LOG.error("Shutting down after a fatal error: {}", reason, cause);
             Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> System.exit(STATUS));
             Thread.ofPlatform().daemon().name("assent-halt").start(() -> haltUnlessEnded(exit));
         }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 public final class StartupRefusedException extends RuntimeException {
 
     /** The recommended action for a replica that may have lost its votes or promises. */
-    public static final String JOIN_ANEW = "Let the other nodes go on, move all that is left out of the data directory,"
-            + " and start this node with assent.cluster.join, the URL of another node: it comes back as a new replica.";
+    public static final String JOIN_ANEW =
+            "Keep the other nodes running, move any remaining files out of this node's data directory, and start this node with assent.cluster.join set to the URL of another node. It then rejoins as a new replica.";
 
     private final String action;
 

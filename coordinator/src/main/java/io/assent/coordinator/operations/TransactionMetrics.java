@@ -33,7 +33,7 @@ final class TransactionMetrics implements Observer {
     TransactionMetrics(MeterRegistry meters) {
         this.meters = meters;
         this.adopted = Counter.builder("assent.adopted")
-                .description("Transactions that this node took over from an earlier leader")
+                .description("Transactions that this node adopted from a previous leader")
                 .register(meters);
     }
 
@@ -48,7 +48,7 @@ final class TransactionMetrics implements Observer {
 
     private Counter counter(Ending ending) {
         return Counter.builder("assent.transactions")
-                .description("Transactions that ended at this leader")
+                .description("Transactions that finished while this node was their leader")
                 .tag("protocol", ending.protocol())
                 .tag("outcome", ending.outcome())
                 .tag("reason", ending.reason())

@@ -66,10 +66,10 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
         this.nanos = nanos;
         queue = new AtomicReference<>(new MeanQueue(0, nanos.getAsLong()));
         refused = Counter.builder("assent.admission.refused")
-                .description("Begins that were refused because this node had too many requests")
+                .description("Begin requests rejected because this node was overloaded")
                 .register(meters);
         Gauge.builder("assent.admission.requests", inProgress, AtomicInteger::get)
-                .description("Requests that this node works on, or that wait for a thread")
+                .description("HTTP requests in progress or waiting for a thread")
                 .register(meters);
     }
 
@@ -128,9 +128,9 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
             refused.increment();
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
-                    "This node has " + requests + " requests in progress and no "
-                            + (requests > atAll ? "heap" : "processor time")
-                            + " for more, so nothing was begun. Repeat the same request after Retry-After.");
+                    "This node is overloaded: " + requests + " requests are in progress and it is short of "
+                            + (requests > atAll ? "heap memory" : "CPU time")
+                            + ". No transaction was started. Retry the same request after the Retry-After delay.");
         }
     }
 }

@@ -4,17 +4,19 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * When a node takes no new transactions.
+ * Properties that control when an overloaded node rejects new transactions.
  *
- * @param requests Up to so many HTTP requests in progress, a node admits every begin; beyond, it answers 429 while it is
- *     short of processor time or heap. A batch is one request.
+ * @param requests Number of concurrent HTTP requests up to which a node accepts every begin request. Above it, the node
+ *     rejects begin requests with status 429 while it is short of CPU time or heap memory. A batch counts as one
+ *     request.
  */
 @ConfigurationProperties("assent.admission")
 public record AdmissionProperties(@DefaultValue("512") int requests) {
 
     public AdmissionProperties {
         if (requests < 1 || requests > 100_000) {
-            throw new IllegalArgumentException("assent.admission.requests must be 1 to 100,000.");
+            throw new IllegalArgumentException(
+                    "assent.admission.requests must be between 1 and 100,000, but is " + requests);
         }
     }
 }

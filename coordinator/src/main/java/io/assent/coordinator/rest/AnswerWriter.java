@@ -24,16 +24,13 @@ import org.springframework.stereotype.Component;
 final class AnswerWriter {
     private static final Problem KEY_TAKEN = Problem.of(
             ProblemType.IDEMPOTENCY_CONFLICT,
-            "The Idempotency-Key was used to begin another transaction, with another body. Use a new key for a new"
-                    + " transaction.");
+            "The Idempotency-Key was already used to begin a transaction with a different request body. Use a new key for each new transaction.");
     private static final Problem ALREADY_COMMITTED = Problem.of(
             ProblemType.ALREADY_COMMITTED,
-            "The transaction committed, and a commit is final. To undo its effects, run a new transaction that"
-                    + " reverses them.");
+            "The transaction has already committed and cannot be aborted. To undo its effects, run a compensating transaction.");
     private static final Problem ABORTED = Problem.of(
             ProblemType.TRANSACTION_ABORTED,
-            "The transaction aborted, and none of its branches takes effect; reason tells why. Begin a new"
-                    + " transaction if the work still makes sense.");
+            "The transaction was aborted and none of its changes take effect. See \"reason\" for the cause. To retry the work, begin a new transaction.");
 
     private final LeaderRouting routing;
     private final LimitProperties limits;
@@ -84,7 +81,7 @@ final class AnswerWriter {
             case LeaderAnswer.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
             case LeaderAnswer.Refused(var why, var transaction) ->
                 Optional.of(problem(problemOf(why, transaction).about(transaction.id()), group, path));
-            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("No barrier was asked for");
+            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
         };
     }
 
@@ -100,36 +97,31 @@ final class AnswerWriter {
             case OVERLOADED ->
                 Problem.of(
                         ProblemType.OVERLOADED,
-                        "The group has as much work as it takes, and this request changed nothing. Repeat the"
-                                + " same request after Retry-After.");
+                        "The group is overloaded and the request had no effect. Retry the same request after the Retry-After delay.");
             case SLOT_ELSEWHERE ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "The group does not own the hash slot of this Idempotency-Key, although the slot table"
-                                + " of this node says so. Repeat the same request after Retry-After; if it"
-                                + " stays so, compare assent.cluster.groups of the nodes.");
+                        "The group does not own the hash slot of this Idempotency-Key, although this node's slot table assigns it there. Retry the same request after the Retry-After delay. If the error persists, check that assent.cluster.groups is the same on all nodes.");
             case ACCEPTORS_UNKNOWN ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "PAXOS_COMMIT begins when each replica of the group has been reached once since the group was"
-                                + " founded, and one has not. Nothing was begun. Start all nodes, then repeat the same"
-                                + " request after Retry-After; other protocols need a majority only.");
+                        "PAXOS_COMMIT is unavailable until every replica of the group has been reachable at least once since the group was created. No transaction was started. Start all nodes, then retry the same request after the Retry-After delay. The other protocols need only a majority.");
             case TOO_MANY_BRANCHES ->
                 Problem.of(
                         ProblemType.TOO_LARGE,
-                        "The transaction has " + limits.branches() + " branches, which is as many as it may have. Use"
-                                + " fewer participants, or raise assent.limits.branches on every coordinator.");
+                        "The transaction already has the maximum of " + limits.branches()
+                                + " branches. Use fewer participants, or increase assent.limits.branches on every coordinator.");
             case EXPIRED -> expired(id);
             case NEVER_ISSUED -> Problem.neverIssued();
         };
     }
 
     private static Problem expired(@Nullable TransactionId id) {
-        String which = id == null ? "The transaction of this Idempotency-Key" : "The transaction";
+        String which = id == null ? "The transaction for this Idempotency-Key" : "The transaction";
         return Problem.of(
                 ProblemType.EXPIRED,
-                which + " is older than what this cluster remembers, or was begun before the cluster's data was"
-                        + " restored; its outcome is not known here. Ask an operator, and never presume an outcome.");
+                which
+                        + " is older than the retention period or began before the cluster was restored, so its outcome is unknown. Do not assume an outcome. Contact an operator.");
     }
 
     private static Problem problemOf(RequestRefusal why, Transaction transaction) {
@@ -137,52 +129,40 @@ final class AnswerWriter {
             case ADOPTING ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "A new leader is just taking the transaction over, and this request changed nothing."
-                                + " Repeat the same request after Retry-After.");
+                        "A new leader is taking over the transaction and the request had no effect. Retry the same request after the Retry-After delay.");
             case NOT_ACTIVE ->
                 Problem.of(
                                 ProblemType.NOT_ACTIVE,
-                                "Commit or abort was asked for already (the transaction is "
-                                        + transaction.state() + "), so no branch can be added. Begin a new"
-                                        + " transaction for further work.")
+                                "Cannot enlist a branch because commit or abort has already been requested (the transaction is "
+                                        + transaction.state() + "). Begin a new transaction for further work.")
                         .because(Views.of(transaction.reason()));
             case BRANCH_CONFLICT ->
                 Problem.of(
                         ProblemType.BRANCH_CONFLICT,
-                        "The participant is enlisted in this transaction with another endpoint or token."
-                                + " Enlist it as before, or give the other resource a participant id of its"
-                                + " own.");
+                        "The participant is already enlisted in this transaction with a different endpoint or token. Enlist it with the original values, or give the other resource its own participant ID.");
             case UNSUPPORTED_PROTOCOL ->
                 Problem.of(
                         ProblemType.UNSUPPORTED_PROTOCOL,
-                        "The participant does not speak "
+                        "The participant does not support "
                                 + transaction.id().protocol()
-                                + "; nothing was changed, and the transaction stays active. Leave the"
-                                + " participant out, or begin a transaction with a protocol that it speaks.");
+                                + ". The request had no effect and the transaction remains active. Omit the participant, or begin a transaction with a protocol that it supports.");
             case NO_BRANCHES ->
                 Problem.of(
                         ProblemType.NO_BRANCHES,
-                        "Nothing is enlisted. Pass in \"branches\" the members of the Assent-Branch headers that"
-                                + " you received, or \"branches\":[] to commit a transaction without"
-                                + " branches.");
+                        "No branches are enlisted. List the branches from the Assent-Branch response headers in \"branches\", or send \"branches\":[] to commit an empty transaction.");
             case BRANCH_MISMATCH ->
                 Problem.of(
                                 ProblemType.BRANCH_MISMATCH,
-                                "The transaction was decided with other branches than these, and stays as it"
-                                        + " is. Look at \"current\": the branches named there have"
-                                        + " committed, others have not.")
+                                "The transaction was already decided with a different set of branches and is unchanged. Only the branches listed in \"current\" have committed.")
                         .with(Views.of(transaction));
             case ALREADY_COMMITTED -> ALREADY_COMMITTED;
             case NOTHING_TO_RESOLVE ->
                 Problem.of(
                                 ProblemType.NOTHING_TO_RESOLVE,
                                 transaction.outcome() == null
-                                        ? "The transaction has no outcome yet, and nobody resolves a branch before. Ask"
-                                                + " for abort, or wait for its outcome."
+                                        ? "A branch cannot be resolved while the transaction is undecided. Abort the transaction or wait for its outcome."
                                         : "The transaction is " + transaction.outcome()
-                                                + ", which is final, and nothing"
-                                                + " of this branch waits for an operator. Look at \"current\" for what"
-                                                + " stands, and whether the branch has that name.")
+                                                + " and this branch needs no resolution. Check the branch name and its state in \"current\".")
                         .with(Views.of(transaction));
         };
     }

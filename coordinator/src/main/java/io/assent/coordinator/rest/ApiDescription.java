@@ -65,15 +65,15 @@ class ApiDescription {
                                 .type(SecurityScheme.Type.HTTP)
                                 .scheme("bearer")
                                 .description(
-                                        "assent.security.secret, or that of a client in assent.security.clients, where"
-                                                + " one is set"));
+                                        "The value of assent.security.secret, or the secret of a client in assent.security.clients. Required if either property is set."));
         return new OpenAPI()
-                .info(new Info()
-                        .title("Assent coordinator")
-                        .version("1")
-                        .description("Begins transactions over several services, and commits all of their work or"
-                                + " none of it."))
-                .servers(List.of(new Server().url("/").description("any node of the cluster")))
+                .info(
+                        new Info()
+                                .title("Assent coordinator")
+                                .version("1")
+                                .description(
+                                        "Coordinates transactions across services, so that all changes either commit or roll back. In requests, durations can be written as 30s or PT30S, and enum values in any letter case and with hyphens instead of underscores. Responses use ISO-8601 durations and the enum values listed here."))
+                .servers(List.of(new Server().url("/").description("Any node of the cluster")))
                 .components(components)
                 .addSecurityItem(new SecurityRequirement().addList(SECRET));
     }
@@ -115,7 +115,9 @@ class ApiDescription {
 
     private static void describe(Parameter parameter, Components components) {
         if (parameter.getName().equals("id")) {
-            parameter.description("id of the transaction, as its begin gave it").example(EXAMPLE_ID);
+            parameter
+                    .description("The transaction ID returned by the begin request")
+                    .example(EXAMPLE_ID);
         }
         if (parameter.getSchema() == null) {
             parameter.schema(new StringSchema()); // OpenAPI requires a schema for every parameter.

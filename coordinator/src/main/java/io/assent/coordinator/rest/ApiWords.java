@@ -118,7 +118,8 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
         if (schema.equals(PROBLEM_TYPE)) {
             // Code generators would otherwise derive unreadable constant names from the URNs.
             all.addExtension("x-enum-varnames", and(names(ProblemType.values()), "BLANK"));
-            all.setDescription("What went wrong, for programs; about:blank where the HTTP status says it all.");
+            all.setDescription(
+                    "The machine-readable problem type, or about:blank if the HTTP status fully describes the problem.");
         }
         return all;
     }

@@ -68,9 +68,10 @@ final class BatchController {
         if (given.size() > MOST) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The batch has " + given.size() + " requests and may have " + MOST + ". Send several.");
+                    "The batch has " + given.size() + " requests, but the maximum is " + MOST
+                            + ". Split it into several batches.");
         }
-        errors.require(!given.isEmpty(), "requests", "must name at least one request");
+        errors.require(!given.isEmpty(), "requests", "must contain at least one request");
         for (int i = 0; i < given.size(); i++) {
             check(given.get(i), "requests[" + i + "]", errors);
         }
@@ -80,16 +81,21 @@ final class BatchController {
 
     private static void check(BatchRequest.@Nullable Item item, String field, FieldErrors errors) {
         if (item == null) {
-            errors.add(field, "must be a request and is null");
+            errors.add(field, "must not be null");
             return;
         }
         int kinds = (item.begin() == null ? 0 : 1) + (item.commit() == null ? 0 : 1) + (item.abort() == null ? 0 : 1);
-        errors.require(kinds == 1, field, "must have one of begin, commit and abort");
+        errors.require(kinds == 1, field, "must contain exactly one of begin, commit and abort");
         errors.require(
-                item.begin() == null || item.transaction() == null, field + ".transaction", "is of no use at begin");
+                item.begin() == null || item.transaction() == null,
+                field + ".transaction",
+                "is not allowed in a begin request");
         errors.require(
-                item.begin() != null || item.transaction() != null, field + ".transaction", "must be a transaction id");
-        errors.require(item.begin() != null || item.key() == null, field + ".key", "is for begin only");
+                item.begin() != null || item.transaction() != null,
+                field + ".transaction",
+                "is required in a commit or abort request");
+        errors.require(
+                item.begin() != null || item.key() == null, field + ".key", "is allowed only in a begin request");
     }
 
     /**

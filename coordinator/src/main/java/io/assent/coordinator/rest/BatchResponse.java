@@ -138,7 +138,7 @@ final class BatchResponse {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("Interrupted while requests of a batch were worked on", e);
+            throw new IOException("Interrupted while processing a batch", e);
         } finally {
             if (answered < requests) {
                 // The client has disconnected. Its requests continue, and timeouts release their capacity at the

@@ -98,14 +98,14 @@ final class BeginController {
         errors.require(
                 given.size() <= limits.labels(),
                 "labels",
-                "has " + given.size() + " entries and may have " + limits.labels());
+                "has " + given.size() + " entries, but the maximum is " + limits.labels());
         given.forEach((name, value) -> {
             String field = "labels." + (name.length() > limits.labelName() ? "(long name)" : name);
-            errors.require(!name.isEmpty(), "labels", "has an entry without a name");
+            errors.require(!name.isEmpty(), "labels", "must not contain an empty key");
             errors.requireLength(name, limits.labelName(), field);
             errors.requireLength(value, limits.labelValue(), field);
             if (value == null) {
-                errors.add(field, "must be a text and is null");
+                errors.add(field, "must not be null");
             } else {
                 labels.put(name, value);
             }
@@ -120,7 +120,7 @@ final class BeginController {
         errors.require(
                 keys.size() == 1 && KEY.matcher(keys.getFirst()).matches(),
                 Headers.IDEMPOTENCY_KEY,
-                "must be one header of 1 to 128 visible ASCII characters");
+                "must be a single header of 1 to 128 visible ASCII characters");
         return keys.getFirst();
     }
 

@@ -42,8 +42,8 @@ final class BodyFilter extends OncePerRequestFilter {
                     null,
                     RefusedRequestException.of(
                             ProblemType.TOO_LARGE,
-                            "The body is larger than " + limit
-                                    + " bytes. Send less at once, or raise assent.limits.body."));
+                            "The request body exceeds the limit of " + limit
+                                    + " bytes. Send a smaller request, or increase assent.limits.body."));
             return;
         }
         chain.doFilter(new BufferedRequest(request, body), response);

@@ -67,7 +67,7 @@ final class BranchController {
         Transaction.Branch branch = shown.transaction().branches().stream()
                 .filter(one -> one.participant().equals(member.participant()))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("The branch that was enlisted is not shown"));
+                .orElseThrow(() -> new IllegalStateException("The enlisted branch is missing from the transaction"));
         return answers.ok(shown.created() ? HttpStatus.CREATED : HttpStatus.OK, Views.of(branch), group);
     }
 }

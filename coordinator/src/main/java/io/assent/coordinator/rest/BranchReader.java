@@ -52,14 +52,14 @@ final class BranchReader {
      */
     Member read(@Nullable BranchRequest body) {
         if (body == null) {
-            throw RefusedRequestException.ofField("participant", "is missing, as the whole body is");
+            throw RefusedRequestException.ofField("participant", "is missing because the request has no body");
         }
         FieldErrors errors = new FieldErrors();
         errors.require(body.endpoint() != null, "endpoint", "is missing");
         errors.require(
                 !Vote.NO.name().equals(body.vote()),
                 "vote",
-                "is NO: such a branch need not be enlisted, ask for abort instead");
+                "must not be NO; abort the transaction instead of enlisting the branch");
         CommitBranch branch = new CommitBranch(
                 body.participant(),
                 body.endpoint(),
@@ -85,8 +85,9 @@ final class BranchReader {
         if (given.size() > limits.branches()) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The request names " + given.size() + " branches, and a transaction may have " + limits.branches()
-                            + ". Use fewer participants, or raise assent.limits.branches on every coordinator.");
+                    "The request lists " + given.size() + " branches, but the maximum per transaction is "
+                            + limits.branches()
+                            + ". Use fewer participants, or increase assent.limits.branches on every coordinator.");
         }
         Set<String> seen = new HashSet<>();
         List<CommitMember> members = new ArrayList<>();
@@ -94,14 +95,14 @@ final class BranchReader {
             String path = "branches[" + i + "]";
             CommitBranch branch = given.get(i);
             if (branch == null) {
-                errors.add(path, "must be a branch and is null");
+                errors.add(path, "must not be null");
                 continue;
             }
             CommitMember member = read(branch, path + ".", Vote.values(), errors);
             errors.require(
                     seen.add(member.participant()) || member.participant().isEmpty(),
                     path + ".participant",
-                    "names a participant that an earlier entry names");
+                    "duplicates the participant of an earlier entry");
             members.add(member);
         }
         return members;
@@ -117,9 +118,12 @@ final class BranchReader {
         leftOut.require(
                 given.size() <= limits.branches(),
                 "branches",
-                "has " + given.size() + " entries, and only the first " + limits.branches() + " count");
+                "has " + given.size() + " entries, but only the first " + limits.branches() + " are used");
         if (!leftOut.isEmpty()) {
-            LOG.warn("not all branches named in an abort are told of it: transaction={} {}", id, leftOut);
+            LOG.warn(
+                    "Some branches listed in an abort request were skipped and will not be notified: transaction={} {}",
+                    id,
+                    leftOut);
         }
         return named;
     }
@@ -178,10 +182,10 @@ final class BranchReader {
             errors.requireAllowed(url, endpoints, field);
             if (participant != null && url != null && !participantHosts.permits(participant, url)) {
                 errors.addForbiddenEndpoint(
-                        field, "is not a host to which assent.security.participant-hosts pins this participant");
+                        field, "has a host that assent.security.participant-hosts does not allow for this participant");
             }
         } else {
-            errors.add(field, "must be a URL in visible ASCII; write every other character as %XX of its UTF-8");
+            errors.add(field, "must contain only visible ASCII characters; percent-encode other characters as UTF-8");
         }
     }
 
@@ -200,7 +204,7 @@ final class BranchReader {
         if (names == null) {
             return null;
         }
-        errors.require(!names.isEmpty(), field, "must name at least one protocol, or be left out");
+        errors.require(!names.isEmpty(), field, "must contain at least one protocol or be omitted");
         Set<Protocol> protocols = EnumSet.noneOf(Protocol.class);
         for (int i = 0; i < names.size(); i++) {
             String name = names.get(i) == null ? "null" : names.get(i);

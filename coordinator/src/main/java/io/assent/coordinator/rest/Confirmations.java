@@ -83,7 +83,7 @@ final class Confirmations {
                 waiting.remove(waiting.keySet().iterator().next());
             }
             AUDIT.info(
-                    "An operator would resolve a branch, which another one must confirm: transaction={} branch={}"
+                    "Branch resolution awaits confirmation by a second operator: transaction={} branch={}"
                             + " outcome={} by=\"{}\"",
                     transaction,
                     resolution.participant(),

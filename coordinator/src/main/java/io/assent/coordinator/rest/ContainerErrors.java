@@ -57,7 +57,7 @@ final class ContainerErrors implements WebServerFactoryCustomizer<TomcatServletW
                 response.getOutputStream().write(body);
                 response.finishResponse();
             } catch (IOException | IllegalStateException e) {
-                LOG.debug("A client went away before its answer was written", e);
+                LOG.debug("The client disconnected before the response was written", e);
             }
         }
     }

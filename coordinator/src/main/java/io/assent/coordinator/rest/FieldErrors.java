@@ -37,14 +37,14 @@ public final class FieldErrors {
     void requireLength(@Nullable String text, int longest, String field) {
         int length = text == null ? 0 : text.codePointCount(0, text.length());
         if (length > longest) {
-            add(field, "has " + length + " characters and may have " + longest);
+            add(field, "has " + length + " characters, but the maximum is " + longest);
         }
     }
 
     /** Records an error if the duration is outside the given inclusive range. */
     void requireBetween(Duration duration, Duration shortest, Duration longest, String field) {
         if (duration.compareTo(shortest) < 0 || duration.compareTo(longest) > 0) {
-            add(field, "must lie between " + shortest + " and " + longest);
+            add(field, "must be between " + shortest + " and " + longest);
         }
     }
 
@@ -79,7 +79,7 @@ public final class FieldErrors {
         try {
             return Duration.parse(text);
         } catch (DateTimeException e) {
-            add(field, "must be an ISO-8601 duration such as PT30S");
+            add(field, "must be a duration with a unit, for example 30s, 500ms or PT30S");
             return fallback;
         }
     }

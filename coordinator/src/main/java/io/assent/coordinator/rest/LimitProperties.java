@@ -9,24 +9,24 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Bounds of what a request may ask for.
+ * Limits and defaults for REST API requests.
  *
- * @param body Greatest size of a request body.
- * @param branches Greatest number of branches of a transaction.
- * @param lookups Greatest number of branches in one look-up of outcomes.
- * @param labels Greatest number of labels of a transaction.
- * @param labelName Greatest number of characters in the name of a label.
- * @param labelValue Greatest number of characters in the value of a label.
- * @param name Greatest number of characters in the name of a transaction.
- * @param initiator Greatest number of characters in the name of an initiator.
- * @param message Greatest number of characters in the message of an abort.
- * @param endpoint Greatest number of characters in the URL of an endpoint.
- * @param token Greatest number of characters in the token of a live branch.
- * @param timeout Time-out of a transaction that names none.
- * @param timeoutMin Shortest time-out of a transaction.
- * @param timeoutMax Longest time-out of a transaction.
- * @param waitDefault How long a commit waits for its answer when it does not say.
- * @param waitMax How long a commit may ask to wait for its answer.
+ * @param body Maximum size of a request body.
+ * @param branches Maximum number of branches in a transaction.
+ * @param lookups Maximum number of branches in one outcome lookup.
+ * @param labels Maximum number of labels on a transaction.
+ * @param labelName Maximum length of a label key, in characters.
+ * @param labelValue Maximum length of a label value, in characters.
+ * @param name Maximum length of a transaction name, in characters.
+ * @param initiator Maximum length of an initiator name, in characters.
+ * @param message Maximum length of an abort message, in characters.
+ * @param endpoint Maximum length of an endpoint URL, in characters.
+ * @param token Maximum length of a live branch's token, in characters.
+ * @param timeout Transaction timeout to use when the begin request does not specify one.
+ * @param timeoutMin Minimum transaction timeout that a begin request can specify.
+ * @param timeoutMax Maximum transaction timeout that a begin request can specify.
+ * @param waitDefault Time that a commit request waits for its result when it does not specify a wait time.
+ * @param waitMax Maximum wait time that a commit request can specify.
  */
 @ConfigurationProperties("assent.limits")
 public record LimitProperties(
@@ -49,47 +49,47 @@ public record LimitProperties(
 
     private static final DataSize MAX_BODY = DataSize.ofMegabytes(64);
 
-    /** What a member takes in an entry besides URLs and token: a participant id of 64 characters, and small fields. */
+    /** The size of a member in a log entry, without URLs and token: a 64-character ID and small fields. */
     private static final int MEMBER_BYTES = 64 + 32;
 
     /**
-     * More than an entry takes besides its members: header, transaction, idempotency key and digest; and more than a
-     * request to a participant takes besides the members that it names, URLs without fallback and token.
+     * An upper bound on the size of a log entry without its members (header, transaction, idempotency key and digest).
+     * It also bounds a request to a participant without its members, which have no fallback URL or token there.
      */
     private static final int ENTRY_BYTES = 20 * 1024;
 
-    /** More than this cannot be written as one text. */
+    /** The maximum length of a string in a log entry. */
     private static final int MAX_TEXT = 32_768;
 
     public LimitProperties {
-        isTrue(body.toBytes() >= 1_024 && body.compareTo(MAX_BODY) <= 0, "assent.limits.body must be 1KB to 64MB");
-        isTrue(branches >= 1 && branches <= 1_024, "assent.limits.branches must be 1 to 1,024");
+        isTrue(
+                body.toBytes() >= 1_024 && body.compareTo(MAX_BODY) <= 0,
+                "assent.limits.body must be between 1KB and 64MB");
+        isTrue(branches >= 1 && branches <= 1_024, "assent.limits.branches must be between 1 and 1,024");
         isTrue(
                 endpoint >= 1 && endpoint <= MAX_TEXT && token >= 1 && token <= MAX_TEXT,
-                "assent.limits.endpoint and assent.limits.token must be 1 to 32,768");
+                "assent.limits.endpoint and assent.limits.token must be between 1 and 32,768");
         isTrue(lookups >= 1, "assent.limits.lookups must be at least 1");
         int most = (int) ((Log.MAX_ENTRY_BYTES - ENTRY_BYTES) / (MEMBER_BYTES + 2L * endpoint + token));
         isTrue(
                 branches <= most,
                 "assent.limits.branches must be at most " + most + " while assent.limits.endpoint is " + endpoint
                         + " and assent.limits.token is " + token
-                        + ": the decision of a transaction must fit one entry of the log, which has "
-                        + Log.MAX_ENTRY_BYTES + " bytes; lower one of the three");
+                        + ", because a transaction's decision must fit in one log entry of "
+                        + Log.MAX_ENTRY_BYTES + " bytes. Reduce one of the three properties");
         isTrue(
                 labels >= 0 && labelName >= 1 && labelValue >= 0 && name >= 0 && initiator >= 0 && message >= 0,
-                "The bounds of texts and labels under assent.limits must not be negative");
+                "assent.limits.labels, label-value, name, initiator and message must not be negative, and assent.limits.label-name must be at least 1");
         isTrue(
                 timeoutMin.toMillis() >= 1
                         && timeoutMin.compareTo(timeout) <= 0
                         && timeout.compareTo(timeoutMax) <= 0
                         && timeoutMax.compareTo(Duration.ofDays(365)) <= 0,
-                "assent.limits.timeout must lie between assent.limits.timeout-min, which must be at least 1ms, and"
-                        + " assent.limits.timeout-max, which must be at most 365d");
+                "assent.limits.timeout must be between assent.limits.timeout-min (at least 1ms) and assent.limits.timeout-max (at most 365d)");
         isTrue(
                 !waitDefault.isNegative()
                         && waitDefault.compareTo(waitMax) <= 0
                         && waitMax.compareTo(Duration.ofDays(1)) <= 0,
-                "assent.limits.wait-default must lie between nothing and assent.limits.wait-max, which must be at most"
-                        + " 1d");
+                "assent.limits.wait-default must be between 0 and assent.limits.wait-max (at most 1d)");
     }
 }

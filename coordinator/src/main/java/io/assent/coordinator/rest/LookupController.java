@@ -98,8 +98,8 @@ final class LookupController {
         if (items.size() > limits.lookups()) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The request asks about " + items.size() + " branches, and may ask about " + limits.lookups()
-                            + ". Ask in several requests.");
+                    "The request lists " + items.size() + " branches, but the maximum per lookup is " + limits.lookups()
+                            + ". Split it into several requests.");
         }
         List<Question> questions = new ArrayList<>(items.size());
         for (int i = 0; i < items.size(); i++) {
@@ -170,7 +170,7 @@ final class LookupController {
             return Optional.ofNullable(answer.getBody())
                     .map(body -> RestJson.STRICT.readValue(body, LookupAnswer.class));
         } catch (JacksonException e) {
-            LOG.warn("A node answered a look-up in a way that this node does not understand: {}", e.getMessage());
+            LOG.warn("Failed to parse another node's response to an outcome lookup: {}", e.getMessage());
             return Optional.empty();
         }
     }

@@ -18,7 +18,7 @@ final class ProblemAdvice {
     /** Writes no response, because the client has disconnected. */
     @ExceptionHandler
     void gone(AsyncRequestNotUsableException e) {
-        LOG.debug("A client went away before its answer was written", e);
+        LOG.debug("The client disconnected before the response was written", e);
     }
 
     @ExceptionHandler

@@ -62,7 +62,7 @@ final class ProblemResponses {
             case NoLeaderException e -> noLeader(e, method.equals("GET"), path);
             case ErrorResponse e -> blank(e.getStatusCode().value(), e.getHeaders(), path);
             default -> {
-                LOG.error("A request failed: method={} path={}", method, path, failure);
+                LOG.error("Request failed with an unexpected exception: method={} path={}", method, path, failure);
                 yield blank(HttpStatus.INTERNAL_SERVER_ERROR.value(), new HttpHeaders(), path);
             }
         };
@@ -74,10 +74,8 @@ final class ProblemResponses {
             headers.set(Headers.LEADER, e.leader());
         }
         String advice = read
-                ? "Repeat the request after Retry-After, here or at another node; with consistency=local this node"
-                        + " answers from its own copy."
-                : "Nothing is known of its effect here. Repeat the same request after Retry-After, here or at another"
-                        + " node.";
+                ? "Retry the request on any node after the Retry-After delay, or use consistency=local to read this node's replica."
+                : "The request may or may not have taken effect. Retry the same request on any node after the Retry-After delay.";
         return answer(Problem.of(ProblemType.NO_QUORUM, e.getMessage() + ". " + advice), headers, path);
     }
 
@@ -104,15 +102,14 @@ final class ProblemResponses {
 
     private static String explain(int status, String title) {
         return switch (status) {
-            case 404 -> "There is nothing at this path. The paths of the API are listed at /v3/api-docs.";
-            case 405 -> "This path does not take this method; the header Allow names those that it takes.";
-            case 406 -> "Answers are application/json and errors application/problem+json; accept both.";
+            case 404 -> "No resource exists at this path. See /v3/api-docs for the available paths.";
+            case 405 -> "This path does not support the request method. The Allow header lists the supported methods.";
+            case 406 ->
+                "The Accept header must allow application/json for responses and application/problem+json for errors.";
             case 415 -> "Send the body as JSON, with Content-Type: application/json.";
             case 500 ->
-                "The coordinator failed inside; what the request did is not known. Read the transaction before you act,"
-                        + " or repeat the same commit, abort or keyed begin, which is safe. The log of this node tells"
-                        + " more.";
-            default -> "The request was refused: " + title + ". Correct it and send it again.";
+                "An internal error occurred and the request may or may not have taken effect. Check the transaction's state before you continue. A commit, an abort or a begin with an Idempotency-Key is safe to retry. See this node's log for details.";
+            default -> "The request was rejected: " + title + ". Correct the request and retry.";
         };
     }
 }

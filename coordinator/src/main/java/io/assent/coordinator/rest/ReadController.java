@@ -171,8 +171,9 @@ final class ReadController {
         if (wait.holds(() -> read.group().appliedIndex() >= read.terms().minIndex())) {
             return fact(read, false).orElseGet(() -> open(read));
         }
-        String detail = "This node has applied index " + read.group().appliedIndex() + " and not yet "
-                + read.terms().minIndex() + ". Repeat the request after Retry-After, or ask the leader.";
+        String detail = "This node has applied index " + read.group().appliedIndex() + " and has not yet reached index "
+                + read.terms().minIndex()
+                + ". Retry the request after the Retry-After delay, or send it to the leader.";
         return answers.problem(Problem.of(ProblemType.NOT_READY, detail).about(read.id()), read.group(), read.path());
     }
 

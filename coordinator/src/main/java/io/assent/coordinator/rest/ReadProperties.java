@@ -5,16 +5,16 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Reads of transactions.
+ * Properties for reading transactions.
  *
- * @param bounded How old the answer of a read with consistency=bounded may be.
+ * @param bounded Maximum staleness of the response to a read with consistency=bounded.
  */
 @ConfigurationProperties("assent.reads")
 public record ReadProperties(@DefaultValue("2s") Duration bounded) {
 
     public ReadProperties {
         if (!bounded.isPositive()) {
-            throw new IllegalArgumentException("assent.reads.bounded must be more than nothing.");
+            throw new IllegalArgumentException("assent.reads.bounded must be positive");
         }
     }
 }

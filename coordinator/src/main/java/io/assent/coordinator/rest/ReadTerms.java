@@ -50,7 +50,7 @@ record ReadTerms(Level level, long minIndex) {
         long index = 0;
         if (minIndex != null) {
             boolean number = minIndex.matches("[0-9]{1,18}");
-            errors.require(number, "minIndex", "must be a log index, a whole number from 0 on");
+            errors.require(number, "minIndex", "must be a log index (a non-negative integer)");
             index = number ? Long.parseLong(minIndex) : 0;
         }
         errors.throwIfAny();

@@ -94,7 +94,7 @@ final class ResolutionController {
         errors.require(
                 by == null || by.isBlank() || by.equals(name),
                 "by",
-                "must be \"" + name + "\", whose secret was sent, or be left out");
+                "must be \"" + name + "\" (the authenticated caller) or be omitted");
         return name;
     }
 

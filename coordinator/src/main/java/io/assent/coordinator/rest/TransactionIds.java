@@ -38,12 +38,11 @@ public final class TransactionIds {
             throw RefusedRequestException.ofId(e.getMessage());
         }
         if (isForged(id)) {
-            throw RefusedRequestException.ofId("No coordinator of this cluster issued this id");
+            throw RefusedRequestException.ofId("The transaction ID was not issued by this cluster");
         }
         if (!isOfThisCluster(id)) {
             String detail =
-                    "The id is of a group that this cluster does not have, so its outcome is not known here. Ask an"
-                            + " operator, and never presume an outcome.";
+                    "The transaction ID refers to a group that does not exist in this cluster, so its outcome is unknown. Do not assume an outcome. Contact an operator.";
             throw new RefusedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }

@@ -18,7 +18,7 @@ final class UnreadableBody {
     /** Returns the problem for a parser exception, or a generic one for any other cause, including {@code null}. */
     static Problem explain(@Nullable Throwable cause) {
         if (cause instanceof UnrecognizedPropertyException unknown) {
-            return ofField(path(unknown), "is not a field of this request");
+            return ofField(path(unknown), "is unknown");
         }
         if (cause instanceof MismatchedInputException mismatch) {
             return ofField(path(mismatch), "must be " + expected(mismatch));
@@ -26,28 +26,28 @@ final class UnreadableBody {
         String where = cause instanceof StreamReadException malformed
                 ? "is not valid JSON: line " + malformed.getLocation().getLineNr() + ", column "
                         + malformed.getLocation().getColumnNr()
-                : "could not be read as JSON in UTF-8";
+                : "could not be parsed as UTF-8 JSON";
         return ofField("", where);
     }
 
     private static Problem ofField(String field, String message) {
-        String what = (field.isEmpty() ? "The body " : "The field " + field + " ") + message;
-        return Problem.of(ProblemType.INVALID_REQUEST, what + ". Correct it and send the request again.")
+        String what = (field.isEmpty() ? "The request body " : "The field \"" + field + "\" ") + message;
+        return Problem.of(ProblemType.INVALID_REQUEST, what + ". Correct the request and retry.")
                 .with(field.isEmpty() ? List.of() : List.of(new FieldError(field, message)));
     }
 
     private static String expected(MismatchedInputException mismatch) {
         Class<?> type = mismatch.getTargetType();
         if (type == String.class) {
-            return "a text";
+            return "a string";
         }
         if (type == Integer.class || type == Long.class) {
-            return "a whole number";
+            return "an integer";
         }
         if (type == Boolean.class) {
             return "true or false";
         }
-        return type != null && Iterable.class.isAssignableFrom(type) ? "a list" : "an object";
+        return type != null && Iterable.class.isAssignableFrom(type) ? "an array" : "an object";
     }
 
     private static String path(JacksonException e) {

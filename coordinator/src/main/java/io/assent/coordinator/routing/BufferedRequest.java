@@ -68,7 +68,7 @@ public final class BufferedRequest extends HttpServletRequestWrapper {
 
         @Override
         public void setReadListener(ReadListener listener) {
-            throw new UnsupportedOperationException("The body is in memory already");
+            throw new UnsupportedOperationException("Asynchronous reads are not supported for a buffered body");
         }
     }
 }

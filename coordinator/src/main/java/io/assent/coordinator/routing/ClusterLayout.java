@@ -65,10 +65,11 @@ public final class ClusterLayout {
         self = nodes.stream()
                 .filter(n -> n.id().equals(node.id()))
                 .findFirst()
-                .orElseThrow(() -> new InvalidConfigurationPropertyValueException(
-                        "assent.node.id",
-                        node.id(),
-                        "No node of assent.cluster.nodes has this id: name one of them, or add this node to them."));
+                .orElseThrow(
+                        () -> new InvalidConfigurationPropertyValueException(
+                                "assent.node.id",
+                                node.id(),
+                                "No entry of assent.cluster.nodes has this ID. Use the ID of a listed node, or add this node to the list."));
         groups = IntStream.range(0, cluster.groups())
                 .mapToObj(group -> place(group, cluster.replicas()))
                 .toList();
@@ -78,7 +79,7 @@ public final class ClusterLayout {
             throw new InvalidConfigurationPropertyValueException(
                     "assent.cluster.join",
                     joinedThrough,
-                    "It is the URL of another one of assent.cluster.nodes, through which this node asks to be let in.");
+                    "The value must be the URL of another node in assent.cluster.nodes. This node joins the cluster through that node.");
         }
     }
 
@@ -144,7 +145,7 @@ public final class ClusterLayout {
         return Optional.of(number)
                 .filter(text -> text.matches("[0-9]{1,5}"))
                 .flatMap(text -> group(Integer.parseInt(text)))
-                .orElseThrow(() -> RefusedRequestException.ofField("group", "must be a group of the cluster"));
+                .orElseThrow(() -> RefusedRequestException.ofField("group", "must be the number of an existing group"));
     }
 
     /** Returns the node with the given ID, or empty if there is none. */

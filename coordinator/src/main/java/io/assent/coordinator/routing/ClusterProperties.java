@@ -16,23 +16,29 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The cluster that this node is part of. The same on every node.
+ * Properties of the cluster that this node belongs to. The topology must be the same on every node.
  *
- * @param nodes All nodes of the cluster, this one included, each with id, url (of its REST API) and raft (host and port of
- *     its log). None: this node alone.
- * @param join Base URL of another node, for a node that has lost its data: it comes back as a new replica. Not used by a
- *     node that has data.
- * @param restore Directory with a backup of each group, for one node of a cluster that has lost all data: it founds the
- *     groups anew, and the others join it. Not used by a node that has data; take it out when it runs.
- * @param groups Number of Raft groups, 1 to 1,024. It cannot be changed later.
- * @param replicas Number of nodes that hold a copy of each group; all nodes when there are fewer.
- * @param hold How long a request waits for a leader before it is answered 503.
- * @param maxHeld How many requests may wait for a leader at once; more are answered 503 at once.
- * @param connectTimeout Time to connect to another node.
- * @param peerTimeout Time that another node has for an answer, beyond what the caller asked it to wait.
- * @param maxForwarded How many requests may be with other nodes at once; more are answered 429.
- * @param sslBundle SSL bundle (spring.ssl.bundle.*) for REST requests to other nodes. Default: the authorities that the
- *     JVM or this node's server.ssl trusts, with the server's certificate if server.ssl.client-auth is need.
+ * @param nodes All nodes of the cluster, including this one. Each entry has an id, a url (base URL of its REST API) and
+ *     a raft address (host:port). If empty, this node runs as a single-node cluster.
+ * @param join Base URL of another node, through which a node that has lost its data rejoins as a new replica. Ignored
+ *     if this node has data.
+ * @param restore Directory that contains a backup of each group, for restoring a cluster that has lost all its data.
+ *     Set it on one node, which recreates the groups, and let the other nodes join that node. Ignored if this node has
+ *     data. Remove the property once the node is running.
+ * @param groups Number of Raft groups, from 1 to 1,024. Cannot be changed after the first start.
+ * @param replicas Number of nodes that host a replica of each group. If the cluster has fewer nodes, every node hosts
+ *     one.
+ * @param hold Maximum time that a request waits for a leader before it is rejected with status 503.
+ * @param maxHeld Maximum number of requests that can wait for a leader. Further requests are rejected immediately with
+ *     status 503.
+ * @param connectTimeout Timeout for connecting to another node.
+ * @param peerTimeout Timeout for another node's response to a forwarded request, in addition to the wait time that the
+ *     client requested.
+ * @param maxForwarded Maximum number of concurrent requests forwarded to other nodes. Further requests are rejected
+ *     with status 429.
+ * @param sslBundle Name of the SSL bundle (spring.ssl.bundle.*) for REST requests to other nodes. By default, a node
+ *     trusts the certificate authorities of the JVM and of its own server.ssl configuration, and presents its server
+ *     certificate if server.ssl.client-auth is need.
  */
 @ConfigurationProperties("assent.cluster")
 public record ClusterProperties(
@@ -54,9 +60,9 @@ public record ClusterProperties(
     /**
      * A node of the cluster.
      *
-     * @param id Name of the node.
-     * @param url Base URL of its REST API, as other nodes and clients reach it.
-     * @param raft Host and port of its replicated log, as other nodes reach it.
+     * @param id ID of the node.
+     * @param url Base URL at which other nodes and clients reach the node's REST API.
+     * @param raft Host and port at which other nodes reach the node's Raft server.
      */
     public record Node(
             @Nullable String id,
@@ -65,21 +71,21 @@ public record ClusterProperties(
 
     public ClusterProperties {
         nodes = List.copyOf(nodes);
-        isTrue(groups >= 1 && groups <= MAX_GROUPS, "assent.cluster.groups must be 1 to " + MAX_GROUPS);
+        isTrue(groups >= 1 && groups <= MAX_GROUPS, "assent.cluster.groups must be between 1 and " + MAX_GROUPS);
         isTrue(replicas >= 1, "assent.cluster.replicas must be at least 1");
         isTrue(maxHeld >= 0, "assent.cluster.max-held must not be negative");
         isTrue(maxForwarded >= 1, "assent.cluster.max-forwarded must be at least 1");
         isTrue(!hold.isNegative(), "assent.cluster.hold must not be negative");
-        isTrue(connectTimeout.isPositive(), "assent.cluster.connect-timeout must be more than nothing");
-        isTrue(peerTimeout.isPositive(), "assent.cluster.peer-timeout must be more than nothing");
+        isTrue(connectTimeout.isPositive(), "assent.cluster.connect-timeout must be positive");
+        isTrue(peerTimeout.isPositive(), "assent.cluster.peer-timeout must be positive");
         checkNodes(nodes);
         requireHost(String.valueOf(join), "assent.cluster.join");
         isTrue(
                 join == null || isBaseUrl(join) && nodes.size() > 1,
-                "assent.cluster.join must be the base URL of another one of assent.cluster.nodes");
+                "assent.cluster.join must be the base URL of another node in assent.cluster.nodes");
         isTrue(
                 join == null || restore == null,
-                "assent.cluster.join and assent.cluster.restore exclude each other: one node restores, the others join");
+                "assent.cluster.join and assent.cluster.restore are mutually exclusive. Set restore on one node and join on the others");
     }
 
     private static void checkNodes(List<Node> nodes) {
@@ -97,10 +103,10 @@ public record ClusterProperties(
             requireHost(String.valueOf(raft), name + ".raft");
             isTrue(
                     raft != null && RAFT_ADDRESS.matcher(raft).matches(),
-                    name + ".raft must be host:port such as 127.0.0.1:9081");
-            isTrue(seen.add("id " + id), name + ".id is the id of an earlier node");
-            isTrue(seen.add("url " + baseUrl(node.url())), name + ".url is the URL of an earlier node");
-            isTrue(seen.add("raft " + raft), name + ".raft is the address of an earlier node");
+                    name + ".raft must have the form host:port, for example 127.0.0.1:9081");
+            isTrue(seen.add("id " + id), name + ".id duplicates the ID of an earlier node");
+            isTrue(seen.add("url " + baseUrl(node.url())), name + ".url duplicates the URL of an earlier node");
+            isTrue(seen.add("raft " + raft), name + ".raft duplicates the address of an earlier node");
         }
     }
 
@@ -119,7 +125,7 @@ public record ClusterProperties(
                 && url.getRawFragment() == null;
     }
 
-    /** The URL as text, without a slash at its end. */
+    /** Returns the URL as a string without a trailing slash. */
     static String baseUrl(@Nullable URI url) {
         String text = String.valueOf(url);
         return text.endsWith("/") ? text.substring(0, text.length() - 1) : text;

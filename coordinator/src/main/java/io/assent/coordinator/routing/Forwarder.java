@@ -74,8 +74,8 @@ public final class Forwarder implements DisposableBean {
         if (!places.tryAcquire()) {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
-                    "This node waits for " + limit + " answers of other nodes already. Repeat the same request after"
-                            + " Retry-After, best at the leader.");
+                    "This node is already forwarding the maximum of " + limit
+                            + " requests. Retry the same request after the Retry-After delay, preferably on the leader.");
         }
         try {
             return answerOf(exchange(toSend(request, url, timeout), BodyHandlers.ofByteArray(), timeout));

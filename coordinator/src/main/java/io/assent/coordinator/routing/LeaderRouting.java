@@ -86,7 +86,7 @@ public final class LeaderRouting {
         try {
             return Optional.of(forwarder.forward(request, url.get(), timeout));
         } catch (IOException e) {
-            LOG.debug("A leader gave no answer: url={} group={}", url.get(), group, e);
+            LOG.debug("No response from the leader: url={} group={}", url.get(), group, e);
             return Optional.empty();
         }
     }
@@ -183,7 +183,7 @@ public final class LeaderRouting {
                 return Optional.of(answer);
             } catch (IOException e) {
                 hints.remove(group);
-                LOG.debug("A node gave no answer: url={} group={}", url, group, e);
+                LOG.debug("No response to a forwarded request: url={} group={}", url, group, e);
                 return Optional.empty();
             }
         }

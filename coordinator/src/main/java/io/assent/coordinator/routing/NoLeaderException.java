@@ -14,7 +14,7 @@ public final class NoLeaderException extends RuntimeException {
      * @param leader the base URL of the presumed leader, or {@code null}
      */
     public NoLeaderException(int group, @Nullable String leader) {
-        super("No leader of group " + group + " could be reached from here", null, false, false);
+        super("No leader of group " + group + " is reachable from this node", null, false, false);
         this.leader = leader;
     }
 

@@ -6,10 +6,11 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * This node.
+ * Properties of this node.
  *
- * @param id Name of this node among assent.cluster.nodes: 1 to 64 letters, digits, dots, dashes or underscores.
- * @param dataDir Directory of the replicated log, its snapshots and the acceptors' records; created when it is missing.
+ * @param id ID of this node in assent.cluster.nodes. Consists of 1 to 64 letters, digits, dots, dashes or underscores.
+ * @param dataDir Directory for the replicated log, its snapshots and the acceptor records. Created if it does not
+ *     exist.
  */
 @ConfigurationProperties("assent.node")
 public record NodeProperties(
@@ -21,7 +22,7 @@ public record NodeProperties(
     public NodeProperties {
         if (!ID.matcher(id).matches()) {
             throw new IllegalArgumentException("assent.node.id must be 1 to 64 letters, digits, dots, dashes or"
-                    + " underscores, and is \"" + id + "\".");
+                    + " underscores, but is \"" + id + "\".");
         }
     }
 }

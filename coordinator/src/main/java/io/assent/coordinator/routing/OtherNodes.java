@@ -72,7 +72,7 @@ public final class OtherNodes implements DisposableBean {
             try {
                 told.answers().put(node.id(), answer.join());
             } catch (CompletionException e) {
-                LOG.debug("A node did not tell what it knows: url={}", node.url(), e);
+                LOG.debug("Failed to query another node: url={}", node.url(), e);
                 told.missing().add(new MissingNodeView(node.id(), trouble(e, node, patience)));
             }
         });
@@ -94,14 +94,18 @@ public final class OtherNodes implements DisposableBean {
 
     private static String trouble(CompletionException failure, ClusterLayout.Node node, Duration patience) {
         return switch (failure.getCause()) {
-            case HttpTimeoutException e -> "It gave no answer within " + patience.toMillis() / 1000.0 + " s.";
-            case ResponseStatusException e -> "It answered " + e.getStatusCode().value() + ".";
-            case ConnectException e -> "It cannot be reached at " + node.url() + ".";
+            case HttpTimeoutException e -> "The node did not respond within " + patience.toMillis() / 1000.0 + " s.";
+            case ResponseStatusException e ->
+                "The node responded with status " + e.getStatusCode().value() + ".";
+            case ConnectException e -> "The node is unreachable at " + node.url() + ".";
             case IOException e
-            when Tls.isHandshakeFailure(e) -> "The TLS handshake with it failed. The log of this node names the cause.";
-            case IOException e -> "The connection to it broke.";
-            case JacksonException e -> "Its answer cannot be read: it may run another version.";
-            case RefusedRequestException e -> "It was not asked: this node waits for too many answers already.";
+            when Tls.isHandshakeFailure(e) ->
+                "The TLS handshake with the node failed. See the log of the node that served this request for the cause.";
+            case IOException e -> "The connection to the node was lost.";
+            case JacksonException e ->
+                "The node's response could not be parsed. It may be running a different version.";
+            case RefusedRequestException e ->
+                "The node was not queried because the limit on forwarded requests was reached.";
             case null, default -> throw failure;
         };
     }

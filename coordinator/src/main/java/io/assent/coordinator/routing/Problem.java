@@ -34,7 +34,7 @@ public record Problem(
     public static Problem neverIssued() {
         return of(
                 ProblemType.NOT_FOUND,
-                "The leader of the id's term never issued it. Use the id exactly as begin gave it.");
+                "The transaction ID was never issued by the leader of its term. Use the ID exactly as the begin request returned it.");
     }
 
     /** Returns a copy that refers to the given transaction. */

@@ -29,15 +29,15 @@ public final class RefusedRequestException extends RuntimeException {
     /** Creates a rejection for one or more invalid fields. */
     public static RefusedRequestException ofFields(ProblemType type, List<FieldError> errors) {
         FieldError first = errors.getFirst();
-        String others = errors.size() == 1 ? "" : " (and " + (errors.size() - 1) + " more, see errors)";
-        String what = "The field " + first.field() + " " + first.message() + others;
-        return new RefusedRequestException(Problem.of(type, what + ". Correct the request and send it again.")
-                .with(errors));
+        String others = errors.size() == 1 ? "" : " (and " + (errors.size() - 1) + " more, see \"errors\")";
+        String what = "The field \"" + first.field() + "\" " + first.message() + others;
+        return new RefusedRequestException(
+                Problem.of(type, what + ". Correct the request and retry.").with(errors));
     }
 
     /** Creates a rejection for a malformed transaction ID. {@code why} is a sentence without the final period. */
     public static RefusedRequestException ofId(@Nullable String why) {
-        return of(ProblemType.MALFORMED_ID, why + ". Use the id exactly as begin gave it.");
+        return of(ProblemType.MALFORMED_ID, why + ". Use the ID exactly as the begin request returned it.");
     }
 
     /** Returns the problem to report to the caller. */

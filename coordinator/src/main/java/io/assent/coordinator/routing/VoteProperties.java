@@ -5,22 +5,22 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Votes of participants.
+ * Properties for participant votes.
  *
- * @param handedOver Whether a vote that the initiator passes on counts. IGNORE: every participant is asked by PREPARE,
- *     so that an initiator cannot invent a vote.
+ * @param handedOver Whether to accept votes that the initiator passes on for participants. With IGNORE, the coordinator
+ *     sends PREPARE to every participant, so that an initiator cannot forge a vote.
  */
 @ConfigurationProperties("assent.votes")
 public record VoteProperties(@DefaultValue("accept") HandedOver handedOver) {
 
-    /** What a handed-over vote is worth. A vote NO always counts: it can only abort. */
+    /** How to treat a handed-over vote. A NO vote is always accepted, because it can only cause an abort. */
     public enum HandedOver {
-        /** It counts (TWO_PHASE only). */
+        /** Accept the vote. Applies only to TWO_PHASE. */
         ACCEPT,
-        /** It does not count. */
+        /** Ignore the vote and send PREPARE. */
         IGNORE;
 
-        /** Its name in {@code GET /v1/cluster}. */
+        /** Returns the name used in {@code GET /v1/cluster}. */
         String wireName() {
             return name().toLowerCase(Locale.ROOT);
         }

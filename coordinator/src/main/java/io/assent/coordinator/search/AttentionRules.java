@@ -114,30 +114,29 @@ final class AttentionRules {
     private Attention unanswered(Situation situation, Branch branch, int others, boolean votes) {
         String also = others == 0
                 ? ""
-                : " Of " + others + " more " + (others == 1 ? "branch" : "branches") + " an answer is missing too.";
-        String look = "Look at " + branch.participant() + " at " + branch.endpoint()
-                + ": it has to run, to be reachable from the coordinators at this URL, and to answer there. ";
+                : " " + others + " more " + (others == 1 ? "branch has" : "branches have") + " not responded either.";
+        String look = "Check that " + branch.participant() + " is running and that the coordinators can reach it at "
+                + branch.endpoint() + ". ";
         return new Attention(
                 votes ? Code.WAITS_FOR_VOTE : Code.WAITS_FOR_ACK,
                 situation.since(),
                 branch.participant(),
                 branch.participant()
-                        + (votes ? " has not voted. " : " has not confirmed the commit. ")
+                        + (votes ? " has not voted. " : " has not acknowledged the commit. ")
                         + trouble(branch)
                         + also,
                 look
                         + (votes
                                 ? endOfVoting(situation)
-                                : "It is told to commit until it confirms, and then all is well. If it is gone for"
-                                        + " good, bring its data to the outcome elsewhere. "
+                                : "The coordinator retries the commit until it is acknowledged. If the participant is permanently lost, apply the outcome to its data manually. "
                                         + resolve(situation.transaction())));
     }
 
     private static String endOfVoting(Situation situation) {
         long deadline = situation.transaction().deadline();
         return situation.waitsFor() == Situation.Waits.OUTCOME
-                ? "It alone knows whether the transaction has committed, and is asked until it tells."
-                : "Without its vote the transaction aborts"
+                ? "Only this participant knows whether the transaction committed. The coordinator retries until it responds."
+                : "Without its vote, the transaction aborts"
                         + (deadline == 0 ? " at its deadline." : " at " + Instant.ofEpochMilli(deadline) + ".");
     }
 
@@ -148,41 +147,43 @@ final class AttentionRules {
                         Code.EXPIRED,
                         situation.since(),
                         participant,
-                        participant + " answers EXPIRED: it does not know this transaction any more, which is"
-                                + " undecided.",
-                        "The transaction aborts at its deadline. Look whether the database of " + participant
-                                + " was set back to an earlier state, or belongs to another cluster.")
+                        participant
+                                + " responded with EXPIRED: it no longer has a record of this undecided transaction.",
+                        "The transaction aborts at its deadline. Check whether the database of " + participant
+                                + " was restored to an earlier state or belongs to another cluster.")
                 : new Attention(
                         Code.FORGOTTEN_BY_PARTICIPANT,
                         situation.since(),
                         participant,
-                        participant + " answers EXPIRED: it does not know this transaction any more, which has"
-                                + " committed.",
-                        "Look whether the work of this transaction is in the data of " + participant
-                                + ", and add it by hand where it is missing: its database may have been set back to an"
-                                + " earlier state. " + resolve(situation.transaction()));
+                        participant
+                                + " responded with EXPIRED: it no longer has a record of this committed transaction.",
+                        "Check whether this transaction's changes are present in " + participant
+                                + " and apply any missing ones manually. Its database may have been restored to an earlier state. "
+                                + resolve(situation.transaction()));
     }
 
     private static Attention heuristic(Situation situation, HeuristicOutcome heuristic) {
         String participant = heuristic.participant();
         String did = switch (heuristic.kind()) {
-            case COMMIT -> " has committed its branch by itself";
-            case ROLLBACK -> " has rolled its branch back by itself";
-            case MIXED -> " has committed a part of its branch and rolled back the rest";
-            case HAZARD -> " cannot tell what became of its branch";
+            case COMMIT -> " committed its branch heuristically";
+            case ROLLBACK -> " rolled back its branch heuristically";
+            case MIXED -> " committed part of its branch and rolled back the rest";
+            case HAZARD -> " cannot determine the outcome of its branch";
         };
         Transaction transaction = situation.transaction();
         return new Attention(
                 Code.HEURISTIC,
                 transaction.decidedAt(),
                 participant,
-                participant + did + "; the outcome of the transaction is " + transaction.outcome() + ".",
-                "Compare the data of " + participant + " with the outcome, and correct them by hand: the outcome"
-                        + " stands, and the other branches follow it. " + resolve(transaction));
+                participant + did + ". The transaction's outcome is " + transaction.outcome() + ".",
+                "Compare the data of " + participant
+                        + " with the outcome and correct it manually. The outcome is final and the other branches follow it. "
+                        + resolve(transaction));
     }
 
     private static String resolve(Transaction transaction) {
-        return "Then tell what they are now by POST /v1/transactions/" + transaction.id() + "/resolution.";
+        return "Then record the branch's actual outcome with POST /v1/transactions/" + transaction.id()
+                + "/resolution.";
     }
 
     private Attention slow(Situation situation, Branch slowest) {
@@ -190,10 +191,10 @@ final class AttentionRules {
                 Code.SLOW,
                 situation.since(),
                 slowest.participant(),
-                "The answer of " + slowest.participant() + " is missing for a long time, and nothing is known to be"
-                        + " wrong with its endpoint.",
-                "Look at what " + slowest.participant() + " at " + slowest.endpoint()
-                        + " is doing: it may wait for a lock of its database, or have more to do than it can.");
+                slowest.participant()
+                        + " has not responded for a long time, although its endpoint has no known problem.",
+                "Check " + slowest.participant() + " at " + slowest.endpoint()
+                        + ". It may be waiting for a database lock or be overloaded.");
     }
 
     // Coordinators
@@ -209,9 +210,8 @@ final class AttentionRules {
                         situation.since(),
                         null,
                         "The log of group " + situation.transaction().id().group()
-                                + " has not taken an entry of this transaction for a long time.",
-                        "Look at the disks of the coordinators, and at what they write about the log:"
-                                + " /actuator/health/cluster tells whether there is room.")
+                                + " is taking a long time to commit an entry for this transaction.",
+                        "Check the coordinators' disks and their logs for Raft errors. /actuator/health/cluster reports whether there is enough free disk space.")
                 : null;
     }
 
@@ -225,7 +225,7 @@ final class AttentionRules {
                 Code.NO_QUORUM,
                 situation.since(),
                 null,
-                "Group " + situation.transaction().id().group() + " " + what + ": it needs more than half of "
+                "Group " + situation.transaction().id().group() + " " + what + ". It requires a majority of "
                         + String.join(", ", all) + ".",
                 start(silent));
     }
@@ -236,8 +236,8 @@ final class AttentionRules {
                 Code.WAITS_FOR_ACCEPTORS,
                 situation.since(),
                 null,
-                "No majority of acceptors has answered"
-                        + (silent.isEmpty() ? "." : ": " + String.join(", ", silent) + " did not."),
+                "A majority of the acceptors has not responded."
+                        + (silent.isEmpty() ? "" : " No response from: " + String.join(", ", silent) + "."),
                 start(silent));
     }
 
@@ -251,8 +251,8 @@ final class AttentionRules {
 
     private static String start(List<String> away) {
         String which = away.isEmpty()
-                ? "Start the coordinators that are DOWN by GET /v1/cluster"
-                : "Start " + String.join(", ", away) + ", or mend the network to there";
-        return which + ". Nothing is lost meanwhile, and the transaction goes on by itself.";
+                ? "Start the coordinators that GET /v1/cluster reports as DOWN"
+                : "Start " + String.join(", ", away) + " or restore network connectivity";
+        return which + ". No data is lost, and the transaction resumes automatically.";
     }
 }

@@ -48,12 +48,12 @@ final class CsvForm {
 
     private CsvForm() {}
 
-    /** A line for each transaction; then, without an id, one for each thing that keeps the table from being whole. */
+    /** Returns one row per transaction, followed by a row without an ID for each reason the result is incomplete. */
     static String of(TransactionsView found) {
         Stream<String> missing = found.missing().stream()
                 .map(node -> note("This table may be incomplete. " + node.node() + ": " + node.reason()));
         Stream<String> next = Stream.ofNullable(found.next())
-                .map(cursor -> note("There are more: repeat the search with cursor=" + cursor));
+                .map(cursor -> note("More results are available. Search again with cursor=" + cursor));
         return Stream.of(
                         Stream.of(String.join(",", COLUMNS) + END),
                         found.transactions().stream().map(CsvForm::line),

@@ -34,7 +34,7 @@ final class LiveEventsController {
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final String DATA = "data: ";
     private static final String TOO_SLOW =
-            "event: end\ndata: {\"reason\":\"Events came faster than they were read, and some are missing\"}\n\n";
+            "event: end\ndata: {\"reason\":\"Events were dropped because the client read them too slowly\"}\n\n";
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveEventsController.class);
 
@@ -100,7 +100,7 @@ final class LiveEventsController {
                         .filter(line -> line.startsWith(DATA + "{\"transaction\""))
                         .forEach(line -> watcher.offer(() -> line.substring(DATA.length())));
             } catch (IOException | UncheckedIOException e) {
-                LOG.debug("The events of another node are not heard now: url={}", url, e);
+                LOG.debug("Failed to stream events from another node: url={}", url, e);
             }
             LockSupport.parkNanos(PAUSE.toNanos());
         }

@@ -70,8 +70,8 @@ final class LiveFeed implements LiveEvents {
         if (watchers.size() >= MOST_WATCHERS) {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
-                    MOST_WATCHERS + " requests watch the events of this node already. Repeat the same request after"
-                            + " Retry-After, or at another node.");
+                    "This node already serves the maximum of " + MOST_WATCHERS
+                            + " event streams. Retry after the Retry-After delay, or use another node.");
         }
         Watcher watcher = new Watcher(terms);
         watchers.add(watcher);

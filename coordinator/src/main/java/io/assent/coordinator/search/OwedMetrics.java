@@ -43,12 +43,12 @@ final class OwedMetrics implements MeterBinder {
         for (Group group : groups.all()) {
             String number = Integer.toString(group.number());
             Gauge.builder("assent.branches.pending", group, OwedMetrics::pendingBranches)
-                    .description("Branches that did not acknowledge the commit of their transaction yet")
+                    .description("Branches that have not yet acknowledged a commit")
                     .tag("group", number)
                     .register(meters);
             Gauge.builder("assent.indoubt.age", group, led -> count(led).inDoubtMillis() / 1000.0)
-                    .description("Age of the oldest transaction of which a branch is prepared, or asked to be, and has"
-                            + " not confirmed the outcome")
+                    .description(
+                            "Age of the oldest transaction with a preparing or prepared branch that has not acknowledged the outcome")
                     .baseUnit("seconds")
                     .tag("group", number)
                     .register(meters);
@@ -57,7 +57,8 @@ final class OwedMetrics implements MeterBinder {
                                 "assent.attention",
                                 group,
                                 led -> count(led).troubles().getOrDefault(code, 0))
-                        .description("Transactions that need somebody; GET /v1/transactions?attention=ANY shows them")
+                        .description(
+                                "Transactions that need attention, as listed by GET /v1/transactions?attention=ANY")
                         .tag("group", number)
                         .tag("code", code.name().toLowerCase(Locale.ROOT))
                         .register(meters);

@@ -71,8 +71,8 @@ final class SearchController {
             if (!led.contains(group.id())) {
                 missing.add(new MissingNodeView(
                         layout.self().id(),
-                        "It finds no leader of group " + group.id()
-                                + ", of which only what stands in the log can be shown."));
+                        "No leader was found for group " + group.id()
+                                + ". Only its transactions that are recorded in the log are shown."));
             }
         }
         return merge(terms, shares, led, missing);
@@ -80,8 +80,10 @@ final class SearchController {
 
     private static void noteCutOff(String node, Share share, List<MissingNodeView> missing) {
         if (share.kept().cutOff()) {
-            missing.add(new MissingNodeView(
-                    node, "Its history could not be looked through as a whole: narrow the search by from and to."));
+            missing.add(
+                    new MissingNodeView(
+                            node,
+                            "The history search timed out or the history file could not be read. Narrow the search with \"from\" and \"to\". If that does not help, check the history file in the node's data directory."));
         }
     }
 

@@ -35,6 +35,7 @@ final class SearchLimiter {
         }
         throw RefusedRequestException.of(
                 ProblemType.OVERLOADED,
-                "This node does " + AT_ONCE + " searches already. Repeat the same request after Retry-After.");
+                "This node is already running the maximum of " + AT_ONCE
+                        + " searches. Retry after the Retry-After delay.");
     }
 }

@@ -80,7 +80,7 @@ final class SearchReader {
                 .sorted()
                 .forEach(name -> errors.add(
                         name.length() > 64 ? "(long name)" : name,
-                        "is no filter; there are " + String.join(", ", known)));
+                        "is not a supported filter; use one of " + String.join(", ", known)));
         SearchTerms terms = new SearchTerms(
                 constant("state", Transaction.State.class),
                 constant("outcome", Outcome.class),
@@ -107,7 +107,7 @@ final class SearchReader {
 
     private @Nullable String one(String field) {
         List<String> values = all(field);
-        errors.require(values.size() <= 1, field, "is given " + values.size() + " times and may be given once");
+        errors.require(values.size() <= 1, field, "is specified " + values.size() + " times, but is allowed only once");
         return values.isEmpty() ? null : values.getFirst();
     }
 
@@ -138,10 +138,10 @@ final class SearchReader {
         Map<String, String> labels = new TreeMap<>();
         for (String text : all(LABEL)) {
             int colon = text.indexOf(':');
-            errors.require(colon > 0, LABEL, "must be a name and a value with a colon between, such as order:17");
+            errors.require(colon > 0, LABEL, "must have the form key:value, for example order:17");
             if (colon > 0) {
                 String earlier = labels.put(text.substring(0, colon), text.substring(colon + 1));
-                errors.require(earlier == null, LABEL, "names " + text.substring(0, colon) + " twice");
+                errors.require(earlier == null, LABEL, "specifies the key " + text.substring(0, colon) + " twice");
             }
         }
         return labels;
@@ -157,7 +157,10 @@ final class SearchReader {
 
     private long olderThan() {
         long age = parse(
-                "olderThan", text -> Duration.parse(text).toMillis(), 0L, "must be an ISO-8601 duration such as PT30S");
+                "olderThan",
+                text -> Duration.parse(text).toMillis(),
+                0L,
+                "must be a duration with a unit, for example 30s, 500ms or PT30S");
         errors.require(age >= 0, "olderThan", "must not be negative");
         return age;
     }
@@ -181,7 +184,7 @@ final class SearchReader {
             return DEFAULT_LIMIT;
         }
         int limit = text.matches("[0-9]{1,4}") ? Integer.parseInt(text) : 0;
-        errors.require(limit >= 1 && limit <= MAX_LIMIT, "limit", "must be a whole number from 1 to " + MAX_LIMIT);
+        errors.require(limit >= 1 && limit <= MAX_LIMIT, "limit", "must be an integer between 1 and " + MAX_LIMIT);
         return limit;
     }
 
@@ -189,7 +192,7 @@ final class SearchReader {
         String text = one("cursor");
         Position position = text == null ? null : Position.parse(text).orElse(null);
         errors.require(
-                text == null || position != null, "cursor", "must be the text that next had in an earlier answer");
+                text == null || position != null, "cursor", "must be the value of \"next\" from a previous response");
         return position;
     }
 }

@@ -84,7 +84,8 @@ class AdmissionTest {
     void manyRequestsAndAStandingQueueAreRefusedUntilItIsGone() {
         commitsWait(WHEN_BUSY + 1);
         hundredRequestsQueueFor(Duration.ofSeconds(1));
-        assertThatThrownBy(admission::admit).hasMessageContaining("41 requests in progress and no processor time");
+        assertThatThrownBy(admission::admit)
+                .hasMessageContaining("41 requests are in progress and it is short of CPU time");
 
         nanos.addAndGet(Duration.ofSeconds(2).toNanos());
         assertAdmits();
@@ -94,7 +95,7 @@ class AdmissionTest {
     @Test
     void whatTheHeapHasNoPlaceForWaitsAndIsNotLost() {
         commitsWait(PLACES + 50);
-        assertThatThrownBy(admission::admit).hasMessageContaining("no heap");
+        assertThatThrownBy(admission::admit).hasMessageContaining("short of heap memory");
         assertThat(started).hasValue(PLACES);
 
         answer();

@@ -77,8 +77,8 @@ class AttentionRulesTest {
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.WAITS_FOR_ACK);
-        assertThat(attention.message()).isEqualTo("b has not confirmed the commit. " + REFUSED);
-        assertThat(attention.remedy()).contains(URL, "until it confirms");
+        assertThat(attention.message()).isEqualTo("b has not acknowledged the commit. " + REFUSED);
+        assertThat(attention.remedy()).contains(URL, "until it is acknowledged");
     }
 
     @Test
@@ -106,7 +106,7 @@ class AttentionRulesTest {
 
     @Test
     void whoHasForgottenWhatIsNotFinishedIsToldAtOnce() {
-        String forgotten = "It answered EXPIRED: it has forgotten a transaction that is not finished.";
+        String forgotten = "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
         Situation committed =
                 waiting(transaction(State.COMMITTING, branch("b", Vote.YES, forgotten)), Waits.ACKNOWLEDGEMENTS, 1);
         Situation undecided = waiting(transaction(State.PREPARING, branch("b", null, forgotten)), Waits.VOTES, 1);
@@ -129,7 +129,7 @@ class AttentionRulesTest {
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.HEURISTIC);
         assertThat(attention.branch()).isEqualTo("b");
-        assertThat(attention.message()).contains("rolled its branch back", "COMMITTED");
+        assertThat(attention.message()).contains("rolled back its branch", "COMMITTED");
     }
 
     @Test
@@ -142,7 +142,7 @@ class AttentionRulesTest {
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.NO_QUORUM);
-        assertThat(attention.remedy()).startsWith("Start n2, n3,");
+        assertThat(attention.remedy()).startsWith("Start n2, n3 or ");
     }
 
     @Test
@@ -151,7 +151,7 @@ class AttentionRulesTest {
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.NO_QUORUM);
-        assertThat(attention.remedy()).startsWith("Start n3,");
+        assertThat(attention.remedy()).startsWith("Start n3 or ");
     }
 
     @Test
@@ -163,7 +163,7 @@ class AttentionRulesTest {
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.WAITS_FOR_ACCEPTORS);
-        assertThat(attention.message()).contains("n2, n3 did not");
-        assertThat(attention.remedy()).startsWith("Start n2, n3,");
+        assertThat(attention.message()).contains("No response from: n2, n3.");
+        assertThat(attention.remedy()).startsWith("Start n2, n3 or ");
     }
 }

@@ -79,6 +79,6 @@ class CsvFormTest {
         assertThat(table.lines().skip(1))
                 .containsExactly(
                         ",".repeat(13) + "This table may be incomplete. n2: It answered 404.",
-                        ",".repeat(13) + "There are more: repeat the search with cursor=1-x");
+                        ",".repeat(13) + "More results are available. Search again with cursor=1-x");
     }
 }

@@ -102,20 +102,20 @@ class SearchReaderTest {
                 "outcome=committed | outcome must be one of COMMITTED, ABORTED",
                 "attention=ALL | attention must be one of ANY, WAITS_FOR_VOTE,",
                 "protocol=XA | protocol must be one of TWO_PHASE,",
-                "label=order | label must be a name and a value with a colon between, such as order:17",
-                "label=a:1&label=a:2 | label names a twice",
+                "label=order | label must have the form key:value, for example order:17",
+                "label=a:1&label=a:2 | label specifies the key a twice",
                 "from=yesterday | from must be an instant such as 2026-01-31T12:00:00Z",
                 "from=+1000000000-12-31T23:59:59Z | from must be an instant",
-                "olderThan=30s | olderThan must be an ISO-8601 duration such as PT30S",
+                "olderThan=30s | olderThan must be a duration with a unit, for example 30s",
                 "olderThan=PT-1S | olderThan must not be negative",
-                "limit=0 | limit must be a whole number from 1 to 500",
-                "limit=501 | limit must be a whole number from 1 to 500",
-                "cursor=x | cursor must be the text that next had in an earlier answer",
-                "name=a&name=b | name is given 2 times and may be given once",
-                "particpant=bank-a | particpant is no filter; there are state, outcome,"
+                "limit=0 | limit must be an integer between 1 and 500",
+                "limit=501 | limit must be an integer between 1 and 500",
+                "cursor=x | cursor must be the value of \"next\" from a previous response",
+                "name=a&name=b | name is specified 2 times, but is allowed only once",
+                "particpant=bank-a | particpant is not a supported filter; use one of state, outcome,"
             })
     void refusesWhatIsWrongAndSaysWhatItMayBe(String query, String message) {
-        assertThatThrownBy(() -> read(query)).hasMessageStartingWith("The field " + message);
+        assertThatThrownBy(() -> read(query)).hasMessageStartingWith("The field \"" + message.replaceFirst(" ", "\" "));
     }
 
     @Test

@@ -9,57 +9,57 @@ import java.util.Optional;
  */
 public enum ProblemType {
     /** The request has malformed JSON, an unknown or invalid field, or a value that exceeds its limit. */
-    INVALID_REQUEST("invalid-request", 400, "The request is not valid"),
+    INVALID_REQUEST("invalid-request", 400, "Invalid request"),
     /** The value is not a valid Assent transaction id. */
-    MALFORMED_ID("malformed-id", 400, "Not a transaction id"),
+    MALFORMED_ID("malformed-id", 400, "Malformed transaction ID"),
     /** The scheme, user info, fragment or host of an endpoint URL is not allowed. */
-    ENDPOINT_NOT_ALLOWED("endpoint-not-allowed", 400, "The endpoint is not allowed"),
+    ENDPOINT_NOT_ALLOWED("endpoint-not-allowed", 400, "Endpoint not allowed"),
     /** The secret is missing or wrong. */
-    UNAUTHENTICATED("unauthenticated", 401, "Authentication is required"),
+    UNAUTHENTICATED("unauthenticated", 401, "Authentication required"),
     /** The caller is authenticated but lacks the required permission. */
-    FORBIDDEN("forbidden", 403, "Not allowed"),
+    FORBIDDEN("forbidden", 403, "Permission denied"),
     /** The id is well formed, but the leader of its birth term is still active and never issued it. */
-    NOT_FOUND("not-found", 404, "No such transaction"),
+    NOT_FOUND("not-found", 404, "Transaction not found"),
     /** The commit request omits {@code branches}, and no branch is enlisted. */
-    NO_BRANCHES("no-branches", 409, "Nothing is enlisted"),
+    NO_BRANCHES("no-branches", 409, "No branches enlisted"),
     /** A branch cannot be enlisted because commit or abort has already been requested. */
-    NOT_ACTIVE("not-active", 409, "The transaction is not active"),
+    NOT_ACTIVE("not-active", 409, "Transaction not active"),
     /** The participant is already enlisted with a different endpoint or branch token. */
-    BRANCH_CONFLICT("branch-conflict", 409, "The branch is enlisted otherwise"),
+    BRANCH_CONFLICT("branch-conflict", 409, "Conflicting branch enlistment"),
     /** A commit request was retried after the decision with a different set of branches. */
-    BRANCH_MISMATCH("branch-mismatch", 409, "Another set of branches was decided"),
+    BRANCH_MISMATCH("branch-mismatch", 409, "Branches differ from the decided transaction"),
     /** The participant does not support the transaction's protocol. */
-    UNSUPPORTED_PROTOCOL("unsupported-protocol", 409, "The participant does not speak the protocol"),
+    UNSUPPORTED_PROTOCOL("unsupported-protocol", 409, "Protocol not supported by the participant"),
     /** Commit was requested, but the transaction has aborted. */
-    TRANSACTION_ABORTED("transaction-aborted", 409, "The transaction aborted"),
+    TRANSACTION_ABORTED("transaction-aborted", 409, "Transaction aborted"),
     /** Abort was requested, but the transaction has committed. */
-    ALREADY_COMMITTED("already-committed", 409, "The transaction committed"),
+    ALREADY_COMMITTED("already-committed", 409, "Transaction already committed"),
     /** An operator tried to resolve a branch that needs no resolution, or a branch of an undecided transaction. */
-    NOTHING_TO_RESOLVE("nothing-to-resolve", 409, "Nothing waits for an operator"),
+    NOTHING_TO_RESOLVE("nothing-to-resolve", 409, "Nothing to resolve"),
     /** The transaction is at or below the retention horizon, or belongs to another incarnation. */
-    EXPIRED("expired", 410, "The outcome is no longer known here"),
+    EXPIRED("expired", 410, "Transaction outcome expired"),
     /** The request body or the number of branches exceeds its limit. */
-    TOO_LARGE("too-large", 413, "The request is too large"),
+    TOO_LARGE("too-large", 413, "Request too large"),
     /** The idempotency key was already used with a different request body. */
-    IDEMPOTENCY_CONFLICT("idempotency-conflict", 422, "The key was used for another request"),
+    IDEMPOTENCY_CONFLICT("idempotency-conflict", 422, "Idempotency key already used"),
     /** A bounded queue is full. The request can be retried unchanged. */
-    OVERLOADED("overloaded", 429, "Too much work is waiting"),
+    OVERLOADED("overloaded", 429, "Server overloaded"),
     /** No leader is reachable. The request can be retried unchanged. */
-    NO_QUORUM("no-quorum", 503, "No leader is reachable"),
+    NO_QUORUM("no-quorum", 503, "No leader reachable"),
     /** The node cannot serve the request yet. The request can be retried unchanged. */
-    NOT_READY("not-ready", 503, "The node is not ready"),
+    NOT_READY("not-ready", 503, "Node not ready"),
     /** Returned by a participant when a call that requires a transaction arrives without one. */
-    TRANSACTION_REQUIRED("transaction-required", 428, "A transaction is required"),
+    TRANSACTION_REQUIRED("transaction-required", 428, "Transaction required"),
     /** Returned by a participant when work arrives for a branch that is already prepared. */
-    BRANCH_PREPARED("branch-prepared", 409, "The branch is prepared"),
+    BRANCH_PREPARED("branch-prepared", 409, "Branch already prepared"),
     /** Returned by a participant when work arrives for a transaction that has ended or is at or below a horizon. */
-    TRANSACTION_OVER("transaction-over", 409, "The transaction is over"),
+    TRANSACTION_OVER("transaction-over", 409, "Transaction already finished"),
     /** Returned by a participant when another instance that uses the same database holds the branch. */
-    BRANCH_ELSEWHERE("branch-elsewhere", 409, "Another instance holds the branch"),
+    BRANCH_ELSEWHERE("branch-elsewhere", 409, "Branch held by another instance"),
     /** Returned by a participant when a call tries to work in a branch that is itself waiting for that call. */
-    BRANCH_WAITING("branch-waiting", 409, "The branch waits for itself"),
+    BRANCH_WAITING("branch-waiting", 409, "Branch waiting for itself"),
     /** Returned by a participant when the live branch identified by the caller's token no longer exists. */
-    BRANCH_LOST("branch-lost", 409, "The branch is gone");
+    BRANCH_LOST("branch-lost", 409, "Branch lost");
 
     private static final String PREFIX = "urn:assent:problem:";
 
