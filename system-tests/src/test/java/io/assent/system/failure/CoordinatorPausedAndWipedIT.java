@@ -7,9 +7,8 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -21,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
@@ -31,9 +29,7 @@ import org.springframework.util.FileSystemUtils;
  * all of its data. The other coordinators continue, and their record of the wiped node keeps it out of the cluster
  * until it joins as a new replica.
  */
-@SystemTest
-@Sampled
-@ExtendWith(ScenarioSample.class)
+@FullTierTest
 class CoordinatorPausedAndWipedIT {
 
     /** Ten times the maximum duration of an election. */

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -21,14 +20,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills all coordinators at once while two banks transfer money. The tests share one cluster. */
-@SystemTest
-@Sampled
-@ExtendWith(ScenarioSample.class)
+@FullTierTest
 class CoordinatorsLostIT {
 
     private static final int OUTAGES = CrashPointSample.current().isWhole() ? 2 : 1;

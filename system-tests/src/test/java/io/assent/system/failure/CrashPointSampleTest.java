@@ -43,14 +43,6 @@ class CrashPointSampleTest {
     }
 
     @Test
-    void successiveCommitsRunEveryLongScenario() {
-        assertThat(ScenarioSample.of(WHOLE)).isEqualTo(ScenarioSample.ALL);
-        assertThat(commits(30).map(ScenarioSample::of)).allMatch(scenarios -> !scenarios.isEmpty());
-        assertThat(commits(30).flatMap(sample -> ScenarioSample.of(sample).stream()))
-                .hasSameElementsAs(ScenarioSample.ALL);
-    }
-
-    @Test
     void aCommitAlwaysHasTheSameSampleEvenWhenAbbreviated() {
         assertThat(coordinatorPoints(new CrashPointSample("79a2395")))
                 .isEqualTo(coordinatorPoints(new CrashPointSample("79a2395abcdef")))

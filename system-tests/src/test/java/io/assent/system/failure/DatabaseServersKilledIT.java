@@ -6,8 +6,7 @@ import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -19,14 +18,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills banks and their PostgreSQL and MariaDB servers in the middle of commits. The tests share one cluster. */
-@SystemTest
-@Sampled
-@ExtendWith(ScenarioSample.class)
+@FullTierTest
 class DatabaseServersKilledIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

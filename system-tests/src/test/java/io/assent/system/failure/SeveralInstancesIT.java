@@ -9,8 +9,7 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,9 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Each instance is restarted once by default, or fifty times with {@code -Dassent.restarts=50}.
  */
-@SystemTest
-@Sampled
-@ExtendWith(ScenarioSample.class)
+@FullTierTest
 class SeveralInstancesIT {
 
     private static final int RESTARTS = Integer.getInteger("assent.restarts", 1);
