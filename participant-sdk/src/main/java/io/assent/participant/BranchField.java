@@ -97,7 +97,7 @@ public final class BranchField {
         return OuterList.valueOf(items.toList()).serialize();
     }
 
-    private static String ifItFits(String value) {
+    private static String omitIfTooLong(String value) {
         return value.length() > BRANCHES_LIMIT ? "" : value;
     }
 
@@ -112,24 +112,24 @@ public final class BranchField {
         parameters.put("calls", member.calls());
         parameters.put("seen", branch.seen() == 1 ? null : branch.seen());
         parameters.put("one-phase", member.onePhase() ? true : null);
-        parameters.put("vote", member.vote() == null ? null : TokenItem.valueOf(word(member.vote())));
+        parameters.put("vote", member.vote() == null ? null : TokenItem.valueOf(tokenOf(member.vote())));
         parameters.put("reason", reasonOf(member, reason));
-        return named(member.participant(), parameters);
+        return itemOf(member.participant(), parameters);
     }
 
     private static StringItem liveItem(LiveMember branch) {
         Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
         parameters.put("token", branch.token());
         parameters.put("endpoint", branch.endpoint());
-        return named(branch.participant(), parameters);
+        return itemOf(branch.participant(), parameters);
     }
 
-    private static StringItem named(String participant, Map<String, @Nullable Object> parameters) {
+    private static StringItem itemOf(String participant, Map<String, @Nullable Object> parameters) {
         parameters.values().removeIf(Objects::isNull);
         return StringItem.valueOf(participant).withParams(Parameters.valueOf(parameters));
     }
 
-    private static String word(Vote vote) {
+    private static String tokenOf(Vote vote) {
         return switch (vote) {
             case YES -> "yes";
             case NO -> "no";
@@ -205,10 +205,10 @@ public final class BranchField {
 
     /** Returns a parameter's value, or null if it is absent. {@code kind} names the type in the error message. */
     private static <T> @Nullable T parameter(
-            Parameters parameters, String key, Class<? extends Item<T>> type, String kind) {
+            Parameters parameters, String key, Class<? extends Item<T>> type, String typeName) {
         Item<?> item = parameters.get(key);
         if (item != null && !type.isInstance(item)) {
-            throw new MalformedBranchFieldException("the parameter " + key + " is not " + kind, null);
+            throw new MalformedBranchFieldException("the parameter " + key + " is not " + typeName, null);
         }
         return item == null ? null : type.cast(item).get();
     }
@@ -217,27 +217,27 @@ public final class BranchField {
         return parameter(parameters, key, StringItem.class, "a string");
     }
 
-    private static @Nullable Integer number(Parameters parameters, String key, int least) {
+    private static @Nullable Integer number(Parameters parameters, String key, int minimum) {
         Item<?> item = parameters.get(key);
         if (item == null) {
             return null;
         }
         if (item instanceof IntegerItem number
-                && number.getAsLong() >= least
+                && number.getAsLong() >= minimum
                 && number.getAsLong() <= Integer.MAX_VALUE) {
             return (int) number.getAsLong();
         }
         throw new MalformedBranchFieldException(
-                "the parameter " + key + " is not an integer of at least " + least, null);
+                "the parameter " + key + " is not an integer of at least " + minimum, null);
     }
 
     private static List<Protocol> protocols(@Nullable String names) {
         if (names == null) {
             return Member.DEFAULT_PROTOCOLS;
         }
-        List<String> named = List.of(names.trim().split(" +"));
+        List<String> listed = List.of(names.trim().split(" +"));
         return Stream.of(Protocol.values())
-                .filter(protocol -> named.contains(protocol.name()))
+                .filter(protocol -> listed.contains(protocol.name()))
                 .toList();
     }
 
@@ -258,7 +258,7 @@ public final class BranchField {
      * Returns an empty string if there are none or the value would be too long.
      */
     public static String writeLive(List<LiveMember> branches) {
-        return ifItFits(serialize(branches.stream().map(BranchField::liveItem)));
+        return omitIfTooLong(serialize(branches.stream().map(BranchField::liveItem)));
     }
 
     /**
@@ -266,7 +266,7 @@ public final class BranchField {
      * or the value would be too long.
      */
     public static String writeParticipants(Set<String> participants) {
-        return ifItFits(serialize(participants.stream().sorted().map(StringItem::valueOf)));
+        return omitIfTooLong(serialize(participants.stream().sorted().map(StringItem::valueOf)));
     }
 
     /**

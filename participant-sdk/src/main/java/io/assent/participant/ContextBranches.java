@@ -23,21 +23,21 @@ final class ContextBranches {
      *
      * @return the reason why the transaction must now abort, or empty if it can still commit
      */
-    synchronized Optional<AbortReason> note(List<BranchMember> members) {
-        Optional<AbortReason> first = Optional.empty();
+    synchronized Optional<AbortReason> addReported(List<BranchMember> members) {
+        Optional<AbortReason> firstReason = Optional.empty();
         for (BranchMember member : members) {
-            Optional<String> why = seen.add(member);
-            if (why.isPresent() && first.isEmpty()) {
+            Optional<String> conflict = seen.add(member);
+            if (conflict.isPresent() && firstReason.isEmpty()) {
                 AbortReason.Code code =
                         member.member().vote() == Vote.NO ? AbortReason.Code.VOTE_NO : AbortReason.Code.BRANCH_MISMATCH;
-                first = Optional.of(new AbortReason(code, member.participant(), why.get()));
+                firstReason = Optional.of(new AbortReason(code, member.participant(), conflict.get()));
             }
         }
-        return first;
+        return firstReason;
     }
 
     /** Records the live branches at the given host. */
-    synchronized void noteLive(String host, List<BranchMember> members) {
+    synchronized void addLive(String host, List<BranchMember> members) {
         Map<String, LiveMember> live = liveByHost.computeIfAbsent(host, h -> new TreeMap<>());
         for (BranchMember member : members) {
             String token = member.member().token();
@@ -54,7 +54,7 @@ final class ContextBranches {
         return List.copyOf(liveByHost.getOrDefault(host, Map.of()).values());
     }
 
-    synchronized void noteOwn(BranchMember member) {
+    synchronized void addOwn(BranchMember member) {
         own.put(member.participant(), member);
     }
 

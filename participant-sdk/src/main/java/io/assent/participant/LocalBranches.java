@@ -34,9 +34,9 @@ public interface LocalBranches {
      * Allows {@code @Branch} methods to work in the transaction's branch. Called on the thread that serves a request of
      * the transaction.
      *
-     * @param answered reports whether the response is already being sent, and so can no longer name a branch
+     * @param responseCommitted reports whether the response is already being sent, and so can no longer name a branch
      */
-    default Scope enterRequest(TransactionContext context, BooleanSupplier answered) {
+    default Scope enterRequest(TransactionContext context, BooleanSupplier responseCommitted) {
         return () -> {};
     }
 

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** Thrown when an {@code Assent-Branch}, {@code Assent-Branches} or {@code Assent-Waiting} header is malformed. */
 public final class MalformedBranchFieldException extends IllegalArgumentException {
 
-    MalformedBranchFieldException(String why, @Nullable Throwable cause) {
-        super("Malformed list of branches: " + why, cause);
+    MalformedBranchFieldException(String detail, @Nullable Throwable cause) {
+        super("Malformed list of branches: " + detail, cause);
     }
 }

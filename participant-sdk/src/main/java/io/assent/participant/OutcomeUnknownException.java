@@ -15,22 +15,22 @@ import org.springframework.transaction.TransactionSystemException;
 public final class OutcomeUnknownException extends TransactionSystemException {
 
     private final TransactionId transaction;
-    private final List<URI> howToAsk;
+    private final List<URI> statusUrls;
 
     /**
      * Creates the exception for the given transaction.
      *
      * @param transaction the transaction
      * @param coordinators the base URLs at which the outcome can be queried
-     * @param why the reason why the outcome is unknown
+     * @param detail the reason why the outcome is unknown
      * @param cause the last failure, or null
      */
     public OutcomeUnknownException(
-            TransactionId transaction, List<URI> coordinators, String why, @Nullable Throwable cause) {
-        super("The outcome of transaction " + transaction + " is unknown: " + why + ". Check the outcome with GET "
+            TransactionId transaction, List<URI> coordinators, String detail, @Nullable Throwable cause) {
+        super("The outcome of transaction " + transaction + " is unknown: " + detail + ". Check the outcome with GET "
                 + String.join(
                         " or ",
-                        askAt(transaction, coordinators).stream()
+                        statusUrls(transaction, coordinators).stream()
                                 .map(URI::toString)
                                 .toList())
                 + " before you retry.");
@@ -38,10 +38,10 @@ public final class OutcomeUnknownException extends TransactionSystemException {
             initCause(cause);
         }
         this.transaction = transaction;
-        this.howToAsk = askAt(transaction, coordinators);
+        this.statusUrls = statusUrls(transaction, coordinators);
     }
 
-    private static List<URI> askAt(TransactionId transaction, List<URI> coordinators) {
+    private static List<URI> statusUrls(TransactionId transaction, List<URI> coordinators) {
         return coordinators.stream()
                 .map(base -> URI.create(base.toString().replaceAll("/+$", "") + "/v1/transactions/" + transaction))
                 .toList();
@@ -54,6 +54,6 @@ public final class OutcomeUnknownException extends TransactionSystemException {
 
     /** Returns URLs at which to query the outcome. A GET request to any one of them is sufficient. */
     public List<URI> howToAsk() {
-        return howToAsk;
+        return statusUrls;
     }
 }

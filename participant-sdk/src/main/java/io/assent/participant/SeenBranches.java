@@ -23,15 +23,15 @@ final class SeenBranches {
      * @return the reason why the transaction must now abort, if any: a NO vote, or two different endpoints or tokens
      *     for one participant
      */
-    Optional<String> add(BranchMember answer) {
-        BranchMember before = byParticipant.get(answer.participant());
-        byParticipant.put(answer.participant(), before == null ? answer : merge(before, answer));
-        if (before != null && !sameBranch(before.member(), answer.member())) {
-            return Optional.of("Two different branches of participant " + answer.participant()
+    Optional<String> add(BranchMember reported) {
+        BranchMember previous = byParticipant.get(reported.participant());
+        byParticipant.put(reported.participant(), previous == null ? reported : merge(previous, reported));
+        if (previous != null && !sameBranch(previous.member(), reported.member())) {
+            return Optional.of("Two different branches of participant " + reported.participant()
                     + " handled calls in this transaction");
         }
-        return answer.member().vote() == Vote.NO
-                ? Optional.of("Participant " + answer.participant() + " rolled back its branch")
+        return reported.member().vote() == Vote.NO
+                ? Optional.of("Participant " + reported.participant() + " rolled back its branch")
                 : Optional.empty();
     }
 
@@ -39,11 +39,12 @@ final class SeenBranches {
         return one.endpoint().equals(other.endpoint()) && Objects.equals(one.token(), other.token());
     }
 
-    private static BranchMember merge(BranchMember before, BranchMember answer) {
-        BranchMember latest = isLater(before.member(), answer.member()) ? before : answer;
-        BranchMember merged = latest.withSeen(before.seen() + answer.seen());
-        boolean refused = before.member().vote() == Vote.NO || answer.member().vote() == Vote.NO;
-        return refused ? merged.withVote(Vote.NO) : merged;
+    private static BranchMember merge(BranchMember previous, BranchMember reported) {
+        BranchMember latest = isLater(previous.member(), reported.member()) ? previous : reported;
+        BranchMember merged = latest.withSeen(previous.seen() + reported.seen());
+        boolean votedNo =
+                previous.member().vote() == Vote.NO || reported.member().vote() == Vote.NO;
+        return votedNo ? merged.withVote(Vote.NO) : merged;
     }
 
     /** Returns whether the first report is more recent than the second. Responses may arrive out of order. */
@@ -61,12 +62,12 @@ final class SeenBranches {
      * vote is included only if it is NO, or if the branch had executed exactly that many calls when it voted.
      */
     List<Member> forCommit() {
-        return byParticipant.values().stream().map(SeenBranches::handedOver).toList();
+        return byParticipant.values().stream().map(SeenBranches::toCommitMember).toList();
     }
 
-    private static Member handedOver(BranchMember branch) {
+    private static Member toCommitMember(BranchMember branch) {
         Member member = branch.member();
-        boolean counts = member.vote() == Vote.NO || Objects.equals(member.calls(), branch.seen());
-        return member.withWork(member.token(), branch.seen()).withVote(counts ? member.vote() : null);
+        boolean voteIsValid = member.vote() == Vote.NO || Objects.equals(member.calls(), branch.seen());
+        return member.withWork(member.token(), branch.seen()).withVote(voteIsValid ? member.vote() : null);
     }
 }

@@ -33,7 +33,7 @@ public final class TransactionAbortedException extends UnexpectedRollbackExcepti
      */
     public TransactionAbortedException(
             @Nullable TransactionId transaction, AbortReason reason, @Nullable Throwable cause) {
-        super(sentence(transaction, reason));
+        super(buildMessage(transaction, reason));
         if (cause != null) {
             initCause(cause);
         }
@@ -41,7 +41,7 @@ public final class TransactionAbortedException extends UnexpectedRollbackExcepti
         this.reason = reason;
     }
 
-    private static String sentence(@Nullable TransactionId transaction, AbortReason reason) {
+    private static String buildMessage(@Nullable TransactionId transaction, AbortReason reason) {
         StringBuilder text = new StringBuilder("Transaction ")
                 .append(transaction == null ? "(not begun)" : transaction)
                 .append(" aborted: ")

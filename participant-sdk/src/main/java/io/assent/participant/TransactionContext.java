@@ -45,7 +45,7 @@ public final class TransactionContext {
     @FunctionalInterface
     public interface Begin extends Supplier<TransactionId> {}
 
-    private final ReentrantLock beginning = new ReentrantLock();
+    private final ReentrantLock beginLock = new ReentrantLock();
     private final Protocol protocol;
     private final Duration timeout;
     private final boolean repeatableCalls;
@@ -55,14 +55,14 @@ public final class TransactionContext {
     private volatile @Nullable TransactionId id;
     private volatile @Nullable Deadline deadline;
     private volatile @Nullable AbortReason rollbackOnly;
-    private final Set<String> working = new ConcurrentSkipListSet<>();
-    private final Queue<Runnable> beforeAnswer = new ConcurrentLinkedQueue<>();
+    private final Set<String> activeParticipants = new ConcurrentSkipListSet<>();
+    private final Queue<Runnable> beforeResponse = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
     private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
-    private final Queue<Thread> joined = new ConcurrentLinkedQueue<>();
+    private final Queue<Thread> joinedThreads = new ConcurrentLinkedQueue<>();
     private final Thread creator = Thread.currentThread();
     private int callsInFlight;
-    private volatile boolean deliberate;
+    private volatile boolean rollbackDeliberate;
     private volatile boolean ended;
 
     private TransactionContext(
@@ -144,21 +144,21 @@ public final class TransactionContext {
     }
 
     private TransactionId beginOnce() {
-        beginning.lock();
+        beginLock.lock();
         try {
             TransactionId known = id;
             if (known == null) {
                 if (begin == null) {
                     throw new IllegalStateException("A received transaction must already have an ID");
                 }
-                Deadline atLeast = Deadline.in(timeout);
+                Deadline earliestDeadline = Deadline.in(timeout);
                 known = begin.get();
-                deadline = atLeast;
+                deadline = earliestDeadline;
                 id = known;
             }
             return known;
         } finally {
-            beginning.unlock();
+            beginLock.unlock();
         }
     }
 
@@ -196,11 +196,11 @@ public final class TransactionContext {
     /**
      * Marks the transaction rollback-only. Only the first reason is kept.
      *
-     * @param why a human-readable message, which becomes the reason for the abort
+     * @param message a human-readable message, which becomes the reason for the abort
      */
-    public synchronized void setRollbackOnly(String why) {
-        deliberate = deliberate || rollbackOnly == null;
-        setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, why));
+    public synchronized void setRollbackOnly(String message) {
+        rollbackDeliberate = rollbackDeliberate || rollbackOnly == null;
+        setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, message));
     }
 
     /** Marks the transaction rollback-only. Only the first reason is kept. */
@@ -225,7 +225,7 @@ public final class TransactionContext {
      * {@link #setRollbackOnly(String)}. The abort is then expected.
      */
     public boolean isRollbackDeliberate() {
-        return deliberate;
+        return rollbackDeliberate;
     }
 
     /**
@@ -235,18 +235,18 @@ public final class TransactionContext {
     public Scope join() {
         boolean before = isRollbackOnly();
         Thread thread = Thread.currentThread();
-        joined.add(thread);
+        joinedThreads.add(thread);
         return () -> {
-            joined.remove(thread);
+            joinedThreads.remove(thread);
             if (!before) {
-                deliberate = false;
+                rollbackDeliberate = false;
             }
         };
     }
 
     /** Returns whether this thread is running work that has {@linkplain #join joined} the transaction. */
     public boolean isJoinedOnThisThread() {
-        return joined.contains(Thread.currentThread());
+        return joinedThreads.contains(Thread.currentThread());
     }
 
     /**
@@ -254,12 +254,12 @@ public final class TransactionContext {
      * any call made from now on.
      */
     public void workBegan(String participant) {
-        working.add(participant);
+        activeParticipants.add(participant);
     }
 
     /** Records that the local transaction in the given participant's branch has ended. */
     public void workEnded(String participant) {
-        working.remove(participant);
+        activeParticipants.remove(participant);
     }
 
     /**
@@ -267,7 +267,7 @@ public final class TransactionContext {
      * now has completed.
      */
     public Set<String> waiting() {
-        Set<String> all = new TreeSet<>(working);
+        Set<String> all = new TreeSet<>(activeParticipants);
         if (call != null) {
             all.addAll(call.waiting());
         }
@@ -281,13 +281,13 @@ public final class TransactionContext {
      * @param members the members of the response's {@code Assent-Branch} header
      */
     public void answered(String host, List<BranchMember> members) {
-        branches.note(members).ifPresent(this::setRollbackOnly);
-        branches.noteLive(host, members);
+        branches.addReported(members).ifPresent(this::setRollbackOnly);
+        branches.addLive(host, members);
     }
 
     /** Records the branches in which the initiating service itself has worked. */
     public void workedLocally(List<BranchMember> members) {
-        branches.note(members).ifPresent(this::setRollbackOnly);
+        branches.addReported(members).ifPresent(this::setRollbackOnly);
     }
 
     /** Returns the tokens, by participant id, of the branches reported in responses from the given host. */
@@ -305,7 +305,7 @@ public final class TransactionContext {
      * for the same participant.
      */
     public void reportOwn(BranchMember member) {
-        branches.noteOwn(member);
+        branches.addOwn(member);
     }
 
     /**
@@ -332,12 +332,12 @@ public final class TransactionContext {
      * opportunity to call {@link #reportOwn}.
      */
     public void beforeAnswer(Runnable action) {
-        beforeAnswer.add(action);
+        beforeResponse.add(action);
     }
 
-    /** Runs each action registered with {@link #beforeAnswer} once. */
+    /** Runs each action registered with {@link #beforeResponse} once. */
     public void prepareAnswer() {
-        runAll(beforeAnswer);
+        runAll(beforeResponse);
     }
 
     /**
@@ -366,11 +366,11 @@ public final class TransactionContext {
         List<Member> members = branches.forCommit();
         return protocol.allowsShortcuts()
                 ? members
-                : members.stream().map(TransactionContext::withoutPromise).toList();
+                : members.stream().map(TransactionContext::withoutPositiveVote).toList();
     }
 
     /** Removes any vote but NO. Every protocol accepts an early NO, but other votes must be requested by PREPARE. */
-    private static Member withoutPromise(Member member) {
+    private static Member withoutPositiveVote(Member member) {
         return member.vote() == Vote.NO ? member : member.withVote(null);
     }
 

@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.Contact;
+import io.assent.participant.internal.http.ContactStatus;
 import io.assent.participant.internal.http.RestCoordinatorClient;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,62 +27,64 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 final class AssentHealth implements HealthIndicator {
 
     /** How long a contact remains valid. A service that uses its coordinators regularly never has to probe them. */
-    static final Duration FRESH = Duration.ofSeconds(30);
+    static final Duration MAX_STATUS_AGE = Duration.ofSeconds(30);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
     private static final Logger LOG = LoggerFactory.getLogger(AssentHealth.class);
 
     private final RestCoordinatorClient coordinators;
     private final Supplier<Optional<Duration>> oldestInDoubt;
-    private final Duration fresh;
-    private final AtomicBoolean asking = new AtomicBoolean();
+    private final Duration maxStatusAge;
+    private final AtomicBoolean checkInProgress = new AtomicBoolean();
 
     /**
      * Creates the indicator.
      *
      * @param oldestInDoubt supplies the longest time in doubt, or empty if the service is not a participant
-     * @param fresh how long a contact remains valid
+     * @param maxStatusAge how long a contact remains valid
      */
-    AssentHealth(RestCoordinatorClient coordinators, Supplier<Optional<Duration>> oldestInDoubt, Duration fresh) {
+    AssentHealth(
+            RestCoordinatorClient coordinators, Supplier<Optional<Duration>> oldestInDoubt, Duration maxStatusAge) {
         this.coordinators = coordinators;
         this.oldestInDoubt = oldestInDoubt;
-        this.fresh = fresh;
+        this.maxStatusAge = maxStatusAge;
     }
 
     @Override
     public Health health() {
-        Contact contact = coordinators.contact();
-        if (isOld(contact.lastWord())) {
-            askInBackground();
+        ContactStatus contact = coordinators.contact();
+        if (isStale(contact.lastAttempt())) {
+            refreshInBackground();
         }
-        boolean answer = contact.lastWord() != null && contact.trouble() == null;
-        Health.Builder health = answer ? Health.up() : Health.unknown();
+        boolean available = contact.lastAttempt() != null && contact.lastError() == null;
+        Health.Builder health = available ? Health.up() : Health.unknown();
         health.withDetail(
-                "coordinators", answer ? "available" : contact.trouble() == null ? "not contacted yet" : "unavailable");
-        if (contact.lastAnswer() != null) {
-            health.withDetail("lastAnswer", contact.lastAnswer().toString());
+                "coordinators",
+                available ? "available" : contact.lastError() == null ? "not contacted yet" : "unavailable");
+        if (contact.lastSuccess() != null) {
+            health.withDetail("lastAnswer", contact.lastSuccess().toString());
         }
-        if (contact.trouble() != null) {
-            health.withDetail("trouble", contact.trouble());
+        if (contact.lastError() != null) {
+            health.withDetail("trouble", contact.lastError());
         }
         oldestInDoubt.get().ifPresent(age -> health.withDetail("oldestInDoubt", age.toString()));
         return health.build();
     }
 
-    private boolean isOld(@Nullable Instant lastWord) {
-        return lastWord == null
-                || Duration.between(lastWord, Instant.now()).abs().compareTo(fresh) >= 0;
+    private boolean isStale(@Nullable Instant lastAttempt) {
+        return lastAttempt == null
+                || Duration.between(lastAttempt, Instant.now()).abs().compareTo(maxStatusAge) >= 0;
     }
 
-    private void askInBackground() {
-        if (asking.compareAndSet(false, true)) {
+    private void refreshInBackground() {
+        if (checkInProgress.compareAndSet(false, true)) {
             Thread.ofVirtual().name("assent-health").start(() -> {
                 try {
-                    coordinators.requireLeaders(Deadline.in(PATIENCE));
+                    coordinators.requireLeaders(Deadline.in(CHECK_TIMEOUT));
                 } catch (RuntimeException e) {
                     LOG.debug("The health check of the coordinators failed", e);
                 } finally {
-                    asking.set(false);
+                    checkInProgress.set(false);
                 }
             });
         }

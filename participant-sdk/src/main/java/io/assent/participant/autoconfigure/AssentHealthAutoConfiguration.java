@@ -32,7 +32,7 @@ public final class AssentHealthAutoConfiguration {
                 ? new AssentHealth(
                         client,
                         () -> Optional.ofNullable(branches.getIfAvailable()).map(Branches::longestInDoubt),
-                        AssentHealth.FRESH)
+                        AssentHealth.MAX_STATUS_AGE)
                 : () -> Health.unknown()
                         .withDetail("coordinators", "unknown, because the application provides its own client")
                         .build();

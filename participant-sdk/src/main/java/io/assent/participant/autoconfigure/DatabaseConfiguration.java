@@ -62,13 +62,13 @@ final class DatabaseConfiguration {
      * Recovers the branches of an earlier run before anything changes tables. Such a change may wait for their locks,
      * so recovery cannot wait for the end of the startup. A database without the participant's tables is left alone.
      */
-    @Bean(DatabaseChanges.AFTER)
-    DatabaseChanges.Recovering assentOldBranches(ParticipantDatabase database, ObjectProvider<BranchRecovery> recovery)
-            throws SQLException {
+    @Bean(DatabaseInitializers.EARLY_RECOVERY_BEAN)
+    DatabaseInitializers.RecoveryStarted assentOldBranches(
+            ParticipantDatabase database, ObjectProvider<BranchRecovery> recovery) throws SQLException {
         if (database.hasTables()) {
             recovery.getObject().startEarly();
         }
-        return new DatabaseChanges.Recovering();
+        return new DatabaseInitializers.RecoveryStarted();
     }
 
     @Bean
@@ -76,10 +76,10 @@ final class DatabaseConfiguration {
             ParticipantDatabase database,
             ParticipantProperties properties,
             ConfigurableBeanFactory beans,
-            ObjectProvider<DatabaseChanges> changes)
+            ObjectProvider<DatabaseInitializers> initializers)
             throws SQLException {
         if (!database.hasTables()) {
-            changes.ifAvailable(all -> all.make(beans));
+            initializers.ifAvailable(all -> all.runAll(beans));
         }
         return database.open(properties.schema());
     }

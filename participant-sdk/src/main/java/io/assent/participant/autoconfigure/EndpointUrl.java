@@ -18,28 +18,28 @@ import org.springframework.context.ApplicationListener;
 final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent> {
 
     /** An unreachable placeholder for tests without a web server, where no coordinator can send requests. */
-    private static final String NOWHERE = "http://127.0.0.1:1";
+    private static final String PLACEHOLDER_URL = "http://127.0.0.1:1";
 
     private static final Logger LOG = LoggerFactory.getLogger(EndpointUrl.class);
 
     private final ServerProperties server;
     private final @Nullable URI configured;
-    private volatile @Nullable String known;
+    private volatile @Nullable String resolved;
 
     /**
      * Creates the URL provider for the given server.
      *
-     * @param served whether a web server will run; false in a test with mock requests
+     * @param hasWebServer whether a web server will run; false in a test with mock requests
      * @throws StartupRefusedException if a URL is required but not configured, or lacks the context path
      */
-    EndpointUrl(ServerProperties server, @Nullable URI configured, boolean served) {
+    EndpointUrl(ServerProperties server, @Nullable URI configured, boolean hasWebServer) {
         this.server = server;
         this.configured = configured;
         if (configured != null) {
             requireContextPath(configured);
-            this.known = below(configured);
-        } else if (!served) {
-            this.known = NOWHERE + BranchEndpoint.PATH;
+            this.resolved = forBaseUrl(configured);
+        } else if (!hasWebServer) {
+            this.resolved = PLACEHOLDER_URL + BranchEndpoint.PATH;
         } else if (!listensOnLoopback()) {
             throw new StartupRefusedException(
                     "Unable to determine the URL of this participant, because the server listens on "
@@ -51,7 +51,7 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
 
     /** Rejects a URL without a path if there is a context path. A different path only warns, as a proxy may map it. */
     private void requireContextPath(URI url) {
-        String path = withoutEnd(Optional.ofNullable(url.getPath()).orElse(""));
+        String path = trimTrailingSlashes(Optional.ofNullable(url.getPath()).orElse(""));
         if (path.endsWith(contextPath())) {
             return;
         }
@@ -59,7 +59,7 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
             throw new StartupRefusedException(
                     "Coordinators would be unable to reach this participant: assent.participant.url=" + url
                             + " lacks the context path " + contextPath() + " of the application.",
-                    "Set assent.participant.url=" + withoutEnd(url.toString()) + contextPath() + ".");
+                    "Set assent.participant.url=" + trimTrailingSlashes(url.toString()) + contextPath() + ".");
         }
         LOG.warn(
                 "assent.participant.url={} does not end with the application's context path {}. Coordinators"
@@ -69,11 +69,11 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     }
 
     private String contextPath() {
-        return withoutEnd(
+        return trimTrailingSlashes(
                 Optional.ofNullable(server.getServlet().getContextPath()).orElse(""));
     }
 
-    private static String withoutEnd(String text) {
+    private static String trimTrailingSlashes(String text) {
         return text.replaceAll("/+$", "");
     }
 
@@ -84,20 +84,20 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     }
 
     /** Returns the endpoint URL for the given base URL. */
-    static String below(URI base) {
-        return withoutEnd(base.toString()) + BranchEndpoint.PATH;
+    static String forBaseUrl(URI base) {
+        return trimTrailingSlashes(base.toString()) + BranchEndpoint.PATH;
     }
 
     @Override
     public void onApplicationEvent(WebServerInitializedEvent event) {
         InetAddress address = server.getAddress();
-        boolean application = event.getApplicationContext().getServerNamespace() == null;
-        if (configured == null && application && address != null) {
+        boolean mainServer = event.getApplicationContext().getServerNamespace() == null;
+        if (configured == null && mainServer && address != null) {
             String host = address.getHostAddress().contains(":")
                     ? "[" + address.getHostAddress() + "]"
                     : address.getHostAddress();
             boolean tls = server.getSsl() != null && server.getSsl().isEnabled();
-            known = (tls ? "https" : "http") + "://" + host + ":"
+            resolved = (tls ? "https" : "http") + "://" + host + ":"
                     + event.getWebServer().getPort() + contextPath() + BranchEndpoint.PATH;
         }
     }
@@ -108,7 +108,7 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
      * @throws IllegalStateException if the URL is not known yet
      */
     String get() {
-        String url = known;
+        String url = resolved;
         if (url == null) {
             throw new IllegalStateException(
                     "The URL of this participant is unknown until its web server has started. If there is no"

@@ -74,7 +74,7 @@ public final class InitiatorAutoConfiguration {
     Propagator assentPropagator(CoordinatorClient coordinators) {
         return new Propagator(
                 coordinators.coordinators(),
-                () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.votesAreTaken());
+                () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes());
     }
 
     @Bean

@@ -13,15 +13,16 @@ import org.springframework.core.env.ConfigurableEnvironment;
  */
 public final class InitiatorHostNames implements EnvironmentPostProcessor {
 
-    private static final String SETTING = "networkaddress.cache.ttl";
-    private static final String OLD_SETTING = "sun.net.inetaddr.ttl";
-    private static final String SECONDS = "5";
+    private static final String DNS_TTL_PROPERTY = "networkaddress.cache.ttl";
+    private static final String LEGACY_DNS_TTL_PROPERTY = "sun.net.inetaddr.ttl";
+    private static final String DNS_TTL_SECONDS = "5";
 
     @Override
     public void postProcessEnvironment(ConfigurableEnvironment environment, SpringApplication application) {
-        boolean open = Security.getProperty(SETTING) == null && System.getProperty(OLD_SETTING) == null;
-        if (open && SdkMode.of(environment) == SdkMode.ACTIVE) {
-            Security.setProperty(SETTING, SECONDS);
+        boolean unset =
+                Security.getProperty(DNS_TTL_PROPERTY) == null && System.getProperty(LEGACY_DNS_TTL_PROPERTY) == null;
+        if (unset && SdkMode.of(environment) == SdkMode.ACTIVE) {
+            Security.setProperty(DNS_TTL_PROPERTY, DNS_TTL_SECONDS);
         }
     }
 }

@@ -160,16 +160,17 @@ public final class InitiatorHttpClientsAutoConfiguration {
 
         private static reactor.netty.http.client.HttpClient withoutRedirects(
                 reactor.netty.http.client.HttpClient http) {
-            HttpClientConfig present = http.configuration();
-            BiPredicate<HttpClientRequest, HttpClientResponse> follows = present.followRedirectPredicate();
-            if (follows == null) {
+            HttpClientConfig config = http.configuration();
+            BiPredicate<HttpClientRequest, HttpClientResponse> redirectPredicate = config.followRedirectPredicate();
+            if (redirectPredicate == null) {
                 return http;
             }
-            BiPredicate<HttpClientRequest, HttpClientResponse> outside = (request, response) ->
-                    !request.requestHeaders().contains(Headers.TRANSACTION) && follows.test(request, response);
-            return present.redirectRequestBiConsumer() != null
-                    ? http.followRedirect(outside, present.redirectRequestBiConsumer())
-                    : http.followRedirect(outside, present.redirectRequestConsumer());
+            BiPredicate<HttpClientRequest, HttpClientResponse> outsideTransactions =
+                    (request, response) -> !request.requestHeaders().contains(Headers.TRANSACTION)
+                            && redirectPredicate.test(request, response);
+            return config.redirectRequestBiConsumer() != null
+                    ? http.followRedirect(outsideTransactions, config.redirectRequestBiConsumer())
+                    : http.followRedirect(outsideTransactions, config.redirectRequestConsumer());
         }
     }
 }

@@ -23,8 +23,8 @@ public record InitiatorProperties(
         @DefaultValue Security security,
         @DefaultValue Initiator initiator) {
 
-    private static final int LEAST_SECRET = 32;
-    private static final Duration LEAST_REQUEST_TIMEOUT = Duration.ofSeconds(8);
+    private static final int MIN_SECRET_LENGTH = 32;
+    private static final Duration MIN_REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
     /**
      * Validates the properties.
@@ -78,9 +78,9 @@ public record InitiatorProperties(
         }
 
         private static void check(@Nullable String secret, String name) {
-            if (secret != null && secret.length() < LEAST_SECRET) {
+            if (secret != null && secret.length() < MIN_SECRET_LENGTH) {
                 throw new IllegalArgumentException(
-                        name + " is too short. It must have at least " + LEAST_SECRET + " characters");
+                        name + " is too short. It must have at least " + MIN_SECRET_LENGTH + " characters");
             }
         }
 
@@ -121,7 +121,7 @@ public record InitiatorProperties(
                 throw new IllegalArgumentException(
                         "assent.initiator.connect-timeout must be positive, but is " + connectTimeout);
             }
-            if (requestTimeout.compareTo(LEAST_REQUEST_TIMEOUT) < 0) {
+            if (requestTimeout.compareTo(MIN_REQUEST_TIMEOUT) < 0) {
                 throw new IllegalArgumentException(
                         "assent.initiator.request-timeout must be at least 8s, because a healthy coordinator may"
                                 + " take that long to respond. It is " + requestTimeout);

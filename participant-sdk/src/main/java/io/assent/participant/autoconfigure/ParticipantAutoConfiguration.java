@@ -12,13 +12,13 @@ import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.Branches;
 import io.assent.participant.internal.branch.DirectVotes;
 import io.assent.participant.internal.branch.HorizonTracker;
-import io.assent.participant.internal.branch.Identity;
 import io.assent.participant.internal.branch.Incarnations;
 import io.assent.participant.internal.branch.MessageHandler;
 import io.assent.participant.internal.branch.NoticeCounters;
 import io.assent.participant.internal.branch.ObservedResource;
 import io.assent.participant.internal.branch.OrmSupport;
 import io.assent.participant.internal.branch.OwnBranches;
+import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.branch.Peers;
 import io.assent.participant.internal.branch.UnitsOfWork;
@@ -60,11 +60,11 @@ public final class ParticipantAutoConfiguration {
             InitiatorProperties initiator,
             ServiceSecurity security,
             ApplicationContext context) {
-        boolean served = context instanceof WebServerApplicationContext;
-        EndpointUrl url = new EndpointUrl(server, properties.url(), served);
-        if (served
+        boolean hasWebServer = context instanceof WebServerApplicationContext;
+        EndpointUrl url = new EndpointUrl(server, properties.url(), hasWebServer);
+        if (hasWebServer
                 && !url.listensOnLoopback()
-                && !security.guardsEndpoint()
+                && !security.protectsEndpoint()
                 && !initiator.security().open()) {
             throw new StartupRefusedException(
                     "This participant is reachable from other hosts, and any of them could commit or roll"
@@ -131,7 +131,7 @@ public final class ParticipantAutoConfiguration {
         return properties.directVotes()
                 ? new AcceptorClient(
                         security.forCoordinators(),
-                        security.voteAddressees(),
+                        security.voteRecipients(),
                         coordinators::nodes,
                         properties.directVoteTimeout())
                 : DirectVotes.NONE;
@@ -144,16 +144,16 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    Identity assentIdentity(ParticipantProperties properties, EndpointUrl url, BranchResource resource) {
-        String fallback = properties.fallbackUrl() == null ? null : EndpointUrl.below(properties.fallbackUrl());
-        return new Identity(properties.id(), url::get, fallback, resource.onePhase());
+    ParticipantIdentity assentIdentity(ParticipantProperties properties, EndpointUrl url, BranchResource resource) {
+        String fallback = properties.fallbackUrl() == null ? null : EndpointUrl.forBaseUrl(properties.fallbackUrl());
+        return new ParticipantIdentity(properties.id(), url::get, fallback, resource.onePhase());
     }
 
     @Bean
     BranchWork assentBranchWork(
             Branches branches,
             UnitsOfWork units,
-            Identity identity,
+            ParticipantIdentity identity,
             Incarnations incarnations,
             ParticipantDatabase database,
             ParticipantDatabase.Opened tables) {

@@ -4,8 +4,8 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.http.BranchEndpoint;
+import io.assent.participant.internal.http.BranchRejectionAdvice;
 import io.assent.participant.internal.http.CoordinatorKeys;
-import io.assent.participant.internal.http.RefusalAdvice;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
@@ -46,7 +46,7 @@ public final class ParticipantWebAutoConfiguration {
             CoordinatorClient coordinators) {
         List<String> aliases = Stream.concat(
                         Stream.ofNullable(participant.fallbackUrl()), participant.aliases().stream())
-                .map(EndpointUrl::below)
+                .map(EndpointUrl::forBaseUrl)
                 .toList();
         Supplier<List<String>> endpoints =
                 () -> Stream.concat(Stream.of(url.get()), aliases.stream()).toList();
@@ -64,8 +64,8 @@ public final class ParticipantWebAutoConfiguration {
     static final class Refusals {
 
         @Bean
-        RefusalAdvice assentRefusalAdvice() {
-            return new RefusalAdvice();
+        BranchRejectionAdvice assentRefusalAdvice() {
+            return new BranchRejectionAdvice();
         }
     }
 

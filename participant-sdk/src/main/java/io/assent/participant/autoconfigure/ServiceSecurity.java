@@ -45,7 +45,7 @@ record ServiceSecurity(
     }
 
     /** Returns whether the participant's endpoint authenticates its callers. */
-    boolean guardsEndpoint() {
+    boolean protectsEndpoint() {
         return secret != null || requireSignature;
     }
 
@@ -59,10 +59,10 @@ record ServiceSecurity(
     }
 
     /** Returns which of the acceptors that a PREPARE names may receive this service's secret with its vote. */
-    AcceptorClient.Addressees voteAddressees() {
+    AcceptorClient.Recipients voteRecipients() {
         if (clientSecret != null) {
-            return AcceptorClient.Addressees.COORDINATORS;
+            return AcceptorClient.Recipients.COORDINATORS;
         }
-        return secret == null ? AcceptorClient.Addressees.COORDINATORS_AND_THIS_MACHINE : AcceptorClient.Addressees.ALL;
+        return secret == null ? AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE : AcceptorClient.Recipients.ALL;
     }
 }

@@ -11,7 +11,7 @@ import io.assent.participant.internal.branch.OrmSupport;
 import io.assent.participant.internal.branch.ProgrammaticTransactions;
 import io.assent.participant.internal.branch.TransactionalEvents;
 import io.assent.participant.internal.branch.UnitsOfWork;
-import io.assent.participant.internal.jdbc.DataSourceWatch;
+import io.assent.participant.internal.jdbc.DataSourcePostProcessor;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
@@ -55,8 +55,8 @@ public final class UnitAutoConfiguration {
                     return ProgrammaticTransactions.observe(name, manager, units);
                 }
                 if (bean instanceof PlatformTransactionManager manager
-                        && bean instanceof ConfigurableTransactionManager listened) {
-                    listened.addListener(new BranchListener(name, manager, units));
+                        && bean instanceof ConfigurableTransactionManager configurable) {
+                    configurable.addListener(new BranchListener(name, manager, units));
                 }
                 return bean;
             }
@@ -88,8 +88,8 @@ public final class UnitAutoConfiguration {
     /** Intercepts statements outside a Spring transaction, which would otherwise escape the distributed transaction. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DataSourceWatch assentDataSources(UnitsOfWork units) {
-        return new DataSourceWatch(units);
+    static DataSourcePostProcessor assentDataSources(UnitsOfWork units) {
+        return new DataSourcePostProcessor(units);
     }
 
     @Bean

@@ -82,12 +82,12 @@ public interface Dialect {
      * Executes an INSERT with a lock timeout in the connection's open transaction. Later statements keep their previous
      * lock timeout. A commit of the transaction must be durable when it returns.
      *
-     * @param atMost the lock timeout, rounded up if the engine supports only whole seconds
+     * @param lockTimeout the lock timeout, rounded up if the engine supports only whole seconds
      * @param values the values of the statement's parameters
      * @throws SQLException the error of the INSERT itself, never that of a later statement. The transaction may be
      *     unusable afterwards
      */
-    void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException;
+    void insert(Connection connection, Duration lockTimeout, String insert, String... values) throws SQLException;
 
     /** Returns whether the failure means that a committed row with the same key exists. */
     boolean isDuplicateKey(SQLException failure);

@@ -28,7 +28,7 @@ final class AbortExplanation {
                     + " and retries in the HTTP client";
 
     /** Long enough for one response, but short, because reporting the abort waits for the explanation. */
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
     private AbortExplanation() {}
 
@@ -36,7 +36,7 @@ final class AbortExplanation {
     static TransactionAbortedException explain(
             TransactionAbortedException abort, TransactionContext context, CoordinatorClient coordinators) {
         List<BranchMember> seen = context.answerMembers();
-        AbortReason reason = named(abort, seen, coordinators);
+        AbortReason reason = withUnreportedBranch(abort, seen, coordinators);
         String explanation = explanation(reason, seen);
         if (explanation == null) {
             return abort;
@@ -47,7 +47,7 @@ final class AbortExplanation {
     }
 
     /** Adds the enlisted but unseen branch to a mismatch reason in which the coordinator named no branch. */
-    private static AbortReason named(
+    private static AbortReason withUnreportedBranch(
             TransactionAbortedException abort, List<BranchMember> seen, CoordinatorClient coordinators) {
         AbortReason reason = abort.reason();
         TransactionId transaction = abort.transaction();
@@ -55,11 +55,11 @@ final class AbortExplanation {
             return reason;
         }
         try {
-            return coordinators.get(transaction, Deadline.in(PATIENCE)).branches().stream()
+            return coordinators.get(transaction, Deadline.in(LOOKUP_TIMEOUT)).branches().stream()
                     .map(BranchView::participant)
                     .filter(enlisted -> find(seen, enlisted) == null)
                     .findFirst()
-                    .map(hidden -> new AbortReason(reason.code(), hidden, reason.message()))
+                    .map(unreported -> new AbortReason(reason.code(), unreported, reason.message()))
                     .orElse(reason);
         } catch (RuntimeException e) {
             LOG.debug("Failed to identify the unreported branch: transaction={}", transaction, e);

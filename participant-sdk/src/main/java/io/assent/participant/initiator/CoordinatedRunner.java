@@ -17,7 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Begins or joins a transaction at the coordinators, and runs work in it. */
 final class CoordinatedRunner implements TransactionRunner {
 
-    private static final int INITIATOR_LIMIT = 64;
+    private static final int MAX_INITIATOR_LENGTH = 64;
 
     private final CoordinatorClient coordinators;
     private final LocalBranches local;
@@ -31,8 +31,8 @@ final class CoordinatedRunner implements TransactionRunner {
             ObservationRegistry observations) {
         this.coordinators = coordinators;
         this.local = local;
-        this.initiator = initiator != null && initiator.length() > INITIATOR_LIMIT
-                ? initiator.substring(0, INITIATOR_LIMIT)
+        this.initiator = initiator != null && initiator.length() > MAX_INITIATOR_LENGTH
+                ? initiator.substring(0, MAX_INITIATOR_LENGTH)
                 : initiator;
         this.observations = observations;
     }
@@ -41,8 +41,8 @@ final class CoordinatedRunner implements TransactionRunner {
     public <T extends @Nullable Object> T run(
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
-        TransactionContext present = TransactionContext.current();
-        if (present == null || settings.propagation() == Propagation.REQUIRES_NEW) {
+        TransactionContext existing = TransactionContext.current();
+        if (existing == null || settings.propagation() == Propagation.REQUIRES_NEW) {
             return initiate(settings, key, work);
         }
         if (key != null) {
@@ -50,7 +50,7 @@ final class CoordinatedRunner implements TransactionRunner {
                     + " existing transaction, where the key has no effect. Give the key to the method that begins the"
                     + " transaction.");
         }
-        return join(present, settings, work);
+        return join(existing, settings, work);
     }
 
     private <T extends @Nullable Object> T join(
@@ -75,7 +75,7 @@ final class CoordinatedRunner implements TransactionRunner {
     private <T extends @Nullable Object> T initiate(
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
-        refuseInsideLocalTransaction(settings);
+        rejectInsideLocalTransaction(settings);
         // A keyed transaction begins before the work, and its timeout does not include the wait for a duplicate.
         TransactionId keyed = key == null ? null : begin(settings, key);
         TransactionContext context = TransactionContext.initiated(
@@ -107,7 +107,7 @@ final class CoordinatedRunner implements TransactionRunner {
         try {
             T result;
             try {
-                result = inside(context, work);
+                result = runInLocalScope(context, work);
             } catch (Throwable failure) {
                 completion.complete(settings.rollbackOn(), failure);
                 throw failure;
@@ -121,8 +121,8 @@ final class CoordinatedRunner implements TransactionRunner {
         }
     }
 
-    private <T extends @Nullable Object> T inside(TransactionContext context, DistributedTransactions.Work<T> work)
-            throws Throwable {
+    private <T extends @Nullable Object> T runInLocalScope(
+            TransactionContext context, DistributedTransactions.Work<T> work) throws Throwable {
         TransactionContext.Scope entered = local.enter(context);
         try {
             return work.run(context);
@@ -131,7 +131,7 @@ final class CoordinatedRunner implements TransactionRunner {
         }
     }
 
-    private static void refuseInsideLocalTransaction(TransactionSettings settings) {
+    private static void rejectInsideLocalTransaction(TransactionSettings settings) {
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw new IllegalTransactionStateException("The distributed transaction " + settings.name()

@@ -30,8 +30,8 @@ final class KeyedTransactions {
     static final int MAX_ATTEMPTS = 100;
 
     private static final String FINGERPRINT_LABEL = "assent.fingerprint";
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
-    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(20);
+    private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
 
     /** Extra time for the coordinator to abort an abandoned transaction after its deadline. */
     private static final Duration GRACE = Duration.ofSeconds(2);
@@ -78,11 +78,11 @@ final class KeyedTransactions {
 
     private TransactionView awaitOutcome(TransactionId id, TransactionView first, Deadline until) {
         TransactionView transaction = first;
-        ExponentialBackOff backOff = new ExponentialBackOff(FIRST_PAUSE.toMillis(), 2);
-        backOff.setMaxInterval(LONGEST_PAUSE.toMillis());
-        BackOffExecution pauses = backOff.start();
+        ExponentialBackOff backOff = new ExponentialBackOff(INITIAL_BACKOFF.toMillis(), 2);
+        backOff.setMaxInterval(MAX_BACKOFF.toMillis());
+        BackOffExecution delays = backOff.start();
         while (transaction.outcome() == null) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauses.nextBackOff()));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delays.nextBackOff()));
             if (until.isOver() || Thread.currentThread().isInterrupted()) {
                 throw new TransactionInProgressException(id);
             }

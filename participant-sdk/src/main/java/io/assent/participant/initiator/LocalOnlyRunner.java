@@ -33,14 +33,14 @@ final class LocalOnlyRunner implements TransactionRunner {
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
         boolean requiresNew = settings.propagation() == Propagation.REQUIRES_NEW;
-        TransactionContext present = requiresNew ? null : TransactionContext.current();
-        TransactionContext context = present != null ? present : newContext(settings);
-        PlatformTransactionManager local = manager.get().orElseGet(WithoutResource::new);
+        TransactionContext existing = requiresNew ? null : TransactionContext.current();
+        TransactionContext context = existing != null ? existing : newContext(settings);
+        PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactionManager::new);
         TransactionStatus status = local.getTransaction(new DefaultTransactionDefinition(
                 requiresNew
                         ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
                         : TransactionDefinition.PROPAGATION_REQUIRED));
-        TransactionContext.Scope scope = present != null ? context.join() : context.bind();
+        TransactionContext.Scope scope = existing != null ? context.join() : context.bind();
         T result;
         try {
             result = work.run(context);
@@ -51,7 +51,7 @@ final class LocalOnlyRunner implements TransactionRunner {
             throw failure;
         } finally {
             scope.close();
-            if (present == null && TransactionSynchronizationManager.isSynchronizationActive()) {
+            if (existing == null && TransactionSynchronizationManager.isSynchronizationActive()) {
                 context.synchronizations().forEach(TransactionSynchronizationManager::registerSynchronization);
             }
             if (context.isRollbackOnly()) {
@@ -60,7 +60,7 @@ final class LocalOnlyRunner implements TransactionRunner {
             local.commit(status);
         }
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
-        if (present == null && reason != null && !context.isRollbackDeliberate()) {
+        if (existing == null && reason != null && !context.isRollbackDeliberate()) {
             throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
         }
         return result;
@@ -77,7 +77,7 @@ final class LocalOnlyRunner implements TransactionRunner {
     }
 
     /** Gives an application without a transaction manager the callbacks of a transaction. */
-    private static final class WithoutResource extends AbstractPlatformTransactionManager {
+    private static final class ResourcelessTransactionManager extends AbstractPlatformTransactionManager {
 
         @Override
         protected Object doGetTransaction() {

@@ -32,7 +32,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 final class TransactionCompletion {
 
     /** How long after the deadline the outcome is still requested. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration COMMIT_GRACE_PERIOD = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(DistributedTransactions.class);
 
@@ -155,10 +155,10 @@ final class TransactionCompletion {
     }
 
     private void commit(TransactionId transaction) {
-        Deadline until = context.deadline().plus(PATIENCE);
+        Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
         try {
             TransactionView committed =
-                    observed("commit", () -> coordinators.commit(transaction, context.commitMembers(), until));
+                    observe("commit", () -> coordinators.commit(transaction, context.commitMembers(), until));
             context.committed();
             reportHeuristics(committed);
             status = TransactionSynchronization.STATUS_COMMITTED;
@@ -177,28 +177,28 @@ final class TransactionCompletion {
                 throw e;
             }
             if (e.type().orElse(null) == ProblemType.BRANCH_MISMATCH) {
-                throw committedByAnother(transaction, e.problem().current());
+                throw committedByAnotherClient(transaction, e.problem().current());
             }
             status = TransactionSynchronization.STATUS_COMMITTED;
         }
     }
 
-    private <T> T observed(String end, Supplier<T> request) {
-        return Observation.createNotStarted("assent." + end, observations)
-                .contextualName(end)
+    private <T> T observe(String operation, Supplier<T> request) {
+        return Observation.createNotStarted("assent." + operation, observations)
+                .contextualName(operation)
                 .observe(request);
     }
 
     /** Fails if a branch has ended differently from the transaction and no operator has resolved that. */
     static void reportHeuristics(TransactionView transaction) {
-        List<HeuristicView> open = transaction.heuristics().stream()
+        List<HeuristicView> unresolved = transaction.heuristics().stream()
                 .filter(heuristic -> !Boolean.TRUE.equals(heuristic.resolved()))
                 .toList();
-        if (!open.isEmpty()) {
-            throw mixed(
+        if (!unresolved.isEmpty()) {
+            throw mixedOutcome(
                     transaction.id(),
                     Outcome.ABORTED.name().equals(transaction.outcome()) ? "aborted" : "committed",
-                    "but some branches have a different outcome and need an operator's attention: " + open);
+                    "but some branches have a different outcome and need an operator's attention: " + unresolved);
         }
     }
 
@@ -206,28 +206,28 @@ final class TransactionCompletion {
      * Creates the exception for a commit that another client requested, as any client that knows the id can. Branches
      * that its request did not list are rolled back (L2).
      */
-    private RuntimeException committedByAnother(TransactionId transaction, @Nullable TransactionView decided) {
-        List<String> worked =
+    private RuntimeException committedByAnotherClient(TransactionId transaction, @Nullable TransactionView decided) {
+        List<String> participants =
                 context.answerMembers().stream().map(BranchMember::participant).toList();
-        String named = decided == null
+        String committedBranches = decided == null
                 ? ""
                 : " for "
                         + decided.branches().stream()
                                 .map(BranchView::participant)
                                 .toList();
-        return mixed(
+        return mixedOutcome(
                 transaction.toString(),
                 "committed",
-                "because another client requested the commit" + named
-                        + ", while the initiator's calls created branches in " + worked
+                "because another client requested the commit" + committedBranches
+                        + ", while the initiator's calls created branches in " + participants
                         + ". An operator must reconcile their data. Grant the INITIATOR role only to services"
                         + " that need it.");
     }
 
-    private static RuntimeException mixed(String transaction, String outcome, String how) {
+    private static RuntimeException mixedOutcome(String transaction, String outcome, String detail) {
         return new HeuristicCompletionException(
                 HeuristicCompletionException.STATE_MIXED,
-                new IllegalStateException("Transaction " + transaction + " " + outcome + ", " + how));
+                new IllegalStateException("Transaction " + transaction + " " + outcome + ", " + detail));
     }
 
     /** Aborts on a best-effort basis. Anything that cannot be reached aborts when the transaction times out. */
@@ -242,7 +242,7 @@ final class TransactionCompletion {
         context.idIfBegun().ifPresent(transaction -> {
             Outcome outcome = null;
             try {
-                outcome = observed(
+                outcome = observe(
                         "abort",
                         () -> coordinators.abort(transaction, message, context.commitMembers(), context.deadline()));
             } catch (RuntimeException e) {
@@ -252,7 +252,7 @@ final class TransactionCompletion {
                         e);
             }
             if (outcome == Outcome.COMMITTED) {
-                throw committedByAnother(transaction, null);
+                throw committedByAnotherClient(transaction, null);
             }
         });
         status = TransactionSynchronization.STATUS_ROLLED_BACK;

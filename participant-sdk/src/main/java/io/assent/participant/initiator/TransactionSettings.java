@@ -28,7 +28,7 @@ public record TransactionSettings(
     /** The longest timeout that the coordinators accept. */
     public static final Duration LONGEST = Duration.ofHours(24);
 
-    private static final int NAME_LIMIT = 128;
+    private static final int MAX_NAME_LENGTH = 128;
 
     /**
      * Validates the timeout, and truncates a long name to its last 128 characters.
@@ -40,7 +40,7 @@ public record TransactionSettings(
             throw new IllegalArgumentException(
                     "The transaction timeout must be between 100ms and 24h, but is " + timeout);
         }
-        name = name.length() > NAME_LIMIT ? name.substring(name.length() - NAME_LIMIT) : name;
+        name = name.length() > MAX_NAME_LENGTH ? name.substring(name.length() - MAX_NAME_LENGTH) : name;
     }
 
     /** Applies Spring's default rollback rule: unchecked exceptions and errors abort, checked exceptions do not. */

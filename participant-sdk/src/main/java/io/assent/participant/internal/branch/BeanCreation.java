@@ -9,22 +9,22 @@ import java.util.Set;
  */
 final class BeanCreation {
 
-    private static final String MAKES_BEANS =
+    private static final String BEAN_FACTORY =
             "org.springframework.beans.factory.support.AbstractAutowireCapableBeanFactory";
 
     /** The classes through which a thread enters a transaction. Bean creation that began earlier is ignored. */
-    private static final Set<String> ENTRANCES = Set.of(
+    private static final Set<String> ENTRY_POINTS = Set.of(
             "io.assent.participant.internal.http.TransactionFilter",
             "io.assent.participant.initiator.DistributedTransactions");
 
     private BeanCreation() {}
 
     /** Returns whether this thread has begun to create a bean since it entered its transaction. Walks the stack. */
-    static boolean isUnderWay() {
+    static boolean isInProgress() {
         Optional<String> nearest = StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
-                        .filter(name -> name.equals(MAKES_BEANS) || ENTRANCES.contains(name))
+                        .filter(name -> name.equals(BEAN_FACTORY) || ENTRY_POINTS.contains(name))
                         .findFirst());
-        return nearest.filter(MAKES_BEANS::equals).isPresent();
+        return nearest.filter(BEAN_FACTORY::equals).isPresent();
     }
 }

@@ -20,22 +20,22 @@ public final class BranchDrain implements SmartLifecycle {
     /** Stops before the web server rejects connections, which Spring Boot does at {@code DEFAULT_PHASE - 1024}. */
     static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 512;
 
-    private static final Duration POLL = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchDrain.class);
 
     private final Branches branches;
-    private final Duration patience;
+    private final Duration timeout;
     private volatile boolean running;
 
     /**
      * Creates the lifecycle bean.
      *
-     * @param patience how long to wait for branches to be decided
+     * @param timeout how long to wait for branches to be decided
      */
-    public BranchDrain(Branches branches, Duration patience) {
+    public BranchDrain(Branches branches, Duration timeout) {
         this.branches = branches;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     @Override
@@ -45,13 +45,13 @@ public final class BranchDrain implements SmartLifecycle {
 
     @Override
     public void stop() {
-        branches.takeNoMore();
-        Deadline until = Deadline.in(patience);
-        while (!until.isOver() && branches.working() + branches.prepared() > 0) {
-            LockSupport.parkNanos(POLL.toNanos());
+        branches.beginShutdown();
+        Deadline until = Deadline.in(timeout);
+        while (!until.isOver() && branches.countWorking() + branches.countPrepared() > 0) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
-        branches.all().forEach(branch -> branch.tell(new BranchEvent.WorkAbandoned()));
-        long prepared = branches.prepared();
+        branches.all().forEach(branch -> branch.dispatch(new BranchEvent.WorkAbandoned()));
+        long prepared = branches.countPrepared();
         if (prepared > 0) {
             LOG.warn(
                     "Shutting down with {} branches in doubt. Their outcomes will be looked up at the next startup.",

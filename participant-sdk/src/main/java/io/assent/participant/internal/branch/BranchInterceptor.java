@@ -54,10 +54,10 @@ public final class BranchInterceptor implements MethodInterceptor {
         if (units.active().isPresent()) {
             return method.invoke(invocation, () -> {});
         }
-        refuseOutOfPlace(units, context, method);
+        checkCallSite(units, context, method);
         TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
         try {
-            return inUnit(invocation, method, context, branchWork);
+            return invokeInUnit(invocation, method, context, branchWork);
         } finally {
             shared.close();
         }
@@ -75,7 +75,7 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
-    private static void refuseOutOfPlace(UnitsOfWork units, TransactionContext context, BranchMethod method) {
+    private static void checkCallSite(UnitsOfWork units, TransactionContext context, BranchMethod method) {
         if (!units.mayWork(context)) {
             throw new WorkOutsideBranchException(method.name()
                     + " was called on another thread. The transaction is propagated to other threads, but its"
@@ -88,15 +88,15 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
-    private @Nullable Object inUnit(
+    private @Nullable Object invokeInUnit(
             MethodInvocation invocation, BranchMethod method, TransactionContext context, BranchWork branchWork)
             throws Throwable {
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retried = method.retried() && !context.isInitiated();
-        branchWork.retrying(context, invocation);
+        branchWork.recordRetry(context, invocation);
         UnitOfWork unit =
                 branchWork.begin(context, method.manager(), method.annotation().readOnly(), method.isolation());
-        unit.advise();
+        unit.markAdvised();
         boolean alive;
         Object result;
         try {
@@ -104,7 +104,7 @@ public final class BranchInterceptor implements MethodInterceptor {
                 unit.access().beginAttempt();
             }
             result = method.invoke(invocation, () -> {
-                branchWork.requireItsConnection(unit);
+                branchWork.requireBranchConnection(unit);
                 unit.access().requireIsolation(method.isolation().value());
             });
         } catch (Throwable failure) {
@@ -121,8 +121,8 @@ public final class BranchInterceptor implements MethodInterceptor {
             }
         }
         // A method that has set rollback-only returns normally, as it does in Spring. The transaction aborts.
-        if (!alive && unit.isCompletedWell()) {
-            throw Refusals.over(
+        if (!alive && unit.isLocallyCommitted()) {
+            throw Rejections.transactionOver(
                     unit.branch().transaction(),
                     "The branch was rolled back while the method was running"
                             + context.rollbackOnlyReason()

@@ -37,7 +37,7 @@ public final class BranchListener implements TransactionExecutionListener {
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (transaction.isNested() || units.isSetApart()) {
+        if (transaction.isNested() || units.isInIndependentScope()) {
             return; // A savepoint in an existing transaction, or deliberately independent work.
         }
         units.endCompletedUnit();
@@ -47,15 +47,16 @@ public final class BranchListener implements TransactionExecutionListener {
             return;
         }
         TransactionContext context = TransactionContext.current();
-        if (context == null || transaction.isReadOnly() && !isBranchTouched(context)) {
+        if (context == null || transaction.isReadOnly() && !hasBranchWork(context)) {
             return;
         }
-        BranchWork open = units.isImplicit(context) ? units.branchWork().orElse(null) : null;
-        if (open != null) {
-            refuseWithoutSynchronization();
-            open.begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
+        BranchWork branchWork = units.isImplicit(context) ? units.branchWork().orElse(null) : null;
+        if (branchWork != null) {
+            requireSynchronization();
+            branchWork
+                    .begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
                     .startAs(transaction, name);
-        } else if (!transaction.isReadOnly() && !BeanCreation.isUnderWay()) {
+        } else if (!transaction.isReadOnly() && !BeanCreation.isInProgress()) {
             throw new WorkOutsideBranchException(
                     units.branchWork().isPresent()
                             ? "A transaction of \"" + name
@@ -68,9 +69,11 @@ public final class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    private boolean isBranchTouched(TransactionContext context) {
+    private boolean hasBranchWork(TransactionContext context) {
         return units.isImplicit(context)
-                && units.branchWork().map(open -> open.hasWork(context)).orElse(false);
+                && units.branchWork()
+                        .map(branchWork -> branchWork.hasWork(context))
+                        .orElse(false);
     }
 
     private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
@@ -81,12 +84,12 @@ public final class BranchListener implements TransactionExecutionListener {
                     + " manager. Run it before or after the branch.");
         }
         if (!unit.hasStarted() && !unit.isSuspended()) {
-            refuseWithoutSynchronization();
+            requireSynchronization();
             unit.startAs(transaction, name);
         }
     }
 
-    private void refuseWithoutSynchronization() {
+    private void requireSynchronization() {
         if (manager instanceof AbstractPlatformTransactionManager settings
                 && settings.getTransactionSynchronization()
                         == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
@@ -108,7 +111,7 @@ public final class BranchListener implements TransactionExecutionListener {
                 boolean unused = unit.access().isUsedByCurrentTransaction();
             }
         } else if (!unit.isAdvised()) {
-            open().end(unit);
+            branchWork().end(unit);
         }
     }
 
@@ -119,14 +122,14 @@ public final class BranchListener implements TransactionExecutionListener {
         if (unit == null || transaction.isNested()) {
             return;
         }
-        keepCallbacks(unit);
+        deferCallbacks(unit);
         unit.access().expectCommit();
     }
 
     /** Takes the application's callbacks away from Spring. They run once the outcome of the unit's work is known. */
-    private static void keepCallbacks(UnitOfWork unit) {
+    private static void deferCallbacks(UnitOfWork unit) {
         List<TransactionSynchronization> registered = TransactionSynchronizationManager.getSynchronizations();
-        unit.keep(registered.stream()
+        unit.addCallbacks(registered.stream()
                 .filter(synchronization -> !(synchronization instanceof UnitSynchronization))
                 .toList());
         TransactionSynchronizationManager.clearSynchronization();
@@ -137,10 +140,10 @@ public final class BranchListener implements TransactionExecutionListener {
     }
 
     private @Nullable UnitOfWork unitOf(TransactionExecution transaction) {
-        return units.current().filter(unit -> unit.is(transaction)).orElse(null);
+        return units.current().filter(unit -> unit.runsAs(transaction)).orElse(null);
     }
 
-    private BranchWork open() {
+    private BranchWork branchWork() {
         return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit of work requires a participant"));
     }
 
@@ -165,15 +168,15 @@ public final class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void beforeCommit(boolean readOnly) {
-            ForeignResources.refuse(unit);
+            ForeignResources.rejectIfPresent(unit);
             if (!unit.isAdvised()) {
-                open().requireItsConnection(unit);
+                branchWork().requireBranchConnection(unit);
             }
         }
 
         @Override
         public void beforeCompletion() {
-            keepCallbacks(unit);
+            deferCallbacks(unit);
         }
 
         @Override

@@ -117,7 +117,7 @@ record BranchMethod(
         return invoker.invoke(invocation, () -> {
             rollBackIfRejected(check);
             Object result = invocation.proceed();
-            rollBackIfRejected(() -> LateResults.refuse(name, result));
+            rollBackIfRejected(() -> AsyncResults.rejectIfAsync(name, result));
             return result;
         });
     }

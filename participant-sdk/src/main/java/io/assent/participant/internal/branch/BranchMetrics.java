@@ -28,11 +28,11 @@ public final class BranchMetrics implements MeterBinder {
     @Override
     public void bindTo(MeterRegistry registry) {
         Tags tags = Tags.of("participant", branches.participant());
-        Gauge.builder("assent.participant.branches", branches, Branches::working)
+        Gauge.builder("assent.participant.branches", branches, Branches::countWorking)
                 .description("Branches that this instance currently holds")
                 .tags(tags.and("state", "working"))
                 .register(registry);
-        Gauge.builder("assent.participant.branches", branches, Branches::prepared)
+        Gauge.builder("assent.participant.branches", branches, Branches::countPrepared)
                 .description("Branches that this instance currently holds")
                 .tags(tags.and("state", "prepared"))
                 .register(registry);

@@ -34,11 +34,11 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 public final class BranchRecovery implements SmartLifecycle {
 
     private static final Duration TICK = Duration.ofMillis(250);
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
-    private static final int LOOKUP_LIMIT = 1000;
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
+    private static final int MAX_LOOKUP_SIZE = 1000;
 
     /** How long shutdown waits for running tasks. Long enough for a lookup and the actions that follow from it. */
-    private static final Duration END_PATIENCE = PATIENCE.plusSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = LOOKUP_TIMEOUT.plusSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchRecovery.class);
 
@@ -51,12 +51,12 @@ public final class BranchRecovery implements SmartLifecycle {
     private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
     private final RecoveryTasks tasks;
     private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
-    private volatile @Nullable Listing last;
+    private volatile @Nullable Scan lastScan;
     private volatile boolean started;
     private volatile boolean running;
 
     /** The result and time of one scan for prepared branches. */
-    private record Listing(Instant time, Set<TransactionId> transactions) {}
+    private record Scan(Instant time, Set<TransactionId> transactions) {}
 
     /**
      * Creates the recovery for one participant's branches.
@@ -76,12 +76,12 @@ public final class BranchRecovery implements SmartLifecycle {
         this.coordinators = coordinators;
         this.notices = notices;
         this.scanInterval = scanInterval;
-        this.tasks = new RecoveryTasks(END_PATIENCE);
+        this.tasks = new RecoveryTasks(SHUTDOWN_TIMEOUT);
         scheduler.setPoolSize(4); // So that a slow database or coordinator cannot delay deadlines.
         scheduler.setDaemon(true);
         // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
         scheduler.setWaitForTasksToCompleteOnShutdown(true);
-        scheduler.setAwaitTerminationMillis(END_PATIENCE.toMillis());
+        scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
         scheduler.setThreadNamePrefix("assent-recovery-");
         scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
     }
@@ -105,14 +105,16 @@ public final class BranchRecovery implements SmartLifecycle {
         tasks.start();
         started = true;
         scheduler.initialize();
-        scheduler.execute(incarnations::ask);
-        every(scanInterval, this::findPrepared);
-        every(TICK, () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> tell(branch, event))));
-        every(TICK, this::lookUp);
+        scheduler.execute(incarnations::refresh);
+        schedule(scanInterval, this::findPrepared);
+        schedule(
+                TICK,
+                () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> dispatch(branch, event))));
+        schedule(TICK, this::lookUp);
     }
 
-    private void tell(LiveBranch branch, BranchEvent event) {
-        run(branch, () -> branch.tell(event));
+    private void dispatch(LiveBranch branch, BranchEvent event) {
+        run(branch, () -> branch.dispatch(event));
     }
 
     /** Before the start, the work is done on the calling thread, so that {@link #startEarly} can wait for it. */
@@ -124,9 +126,9 @@ public final class BranchRecovery implements SmartLifecycle {
         }
     }
 
-    private void every(Duration pause, Runnable task) {
+    private void schedule(Duration interval, Runnable task) {
         // The task ends with the scheduler, and failures go to the error handler.
-        ScheduledFuture<?> unused = scheduler.scheduleWithFixedDelay(task, pause);
+        ScheduledFuture<?> unused = scheduler.scheduleWithFixedDelay(task, interval);
     }
 
     /**
@@ -136,16 +138,16 @@ public final class BranchRecovery implements SmartLifecycle {
      * just prepared it and be about to complete it.
      */
     private void findPrepared() {
-        Listing before = last;
-        Listing now = new Listing(Instant.now(), branches.listPrepared());
-        last = now;
+        Scan before = lastScan;
+        Scan now = new Scan(Instant.now(), branches.listPrepared());
+        lastScan = now;
         List<TransactionId> unknown = new ArrayList<>();
         for (TransactionId transaction : now.transactions()) {
             if (before != null && !before.transactions().contains(transaction)) {
                 continue;
             }
-            if (incarnations.isOurs(transaction)) {
-                LiveBranch branch = branches.takeInHand(transaction);
+            if (incarnations.isKnown(transaction)) {
+                LiveBranch branch = branches.getOrCreate(transaction);
                 run(branch, branch::foundPrepared);
             } else if (!foreign.contains(transaction)) {
                 unknown.add(transaction);
@@ -153,16 +155,16 @@ public final class BranchRecovery implements SmartLifecycle {
         }
         foreign.retainAll(now.transactions());
         // No branch is reported as foreign while no coordinator responds.
-        if (before != null && !unknown.isEmpty() && incarnations.ask()) {
+        if (before != null && !unknown.isEmpty() && incarnations.refresh()) {
             unknown.stream()
-                    .filter(transaction -> !incarnations.isOurs(transaction))
+                    .filter(transaction -> !incarnations.isKnown(transaction))
                     .forEach(transaction -> reportForeign(transaction, before.time()));
         }
     }
 
     private void reportForeign(TransactionId transaction, Instant since) {
         foreign.add(transaction);
-        notices.noticed(
+        notices.record(
                 transaction,
                 Notice.FOREIGN_IN_DOUBT,
                 "The branch has been prepared since " + since
@@ -175,8 +177,8 @@ public final class BranchRecovery implements SmartLifecycle {
     private void lookUp() {
         List<LiveBranch> due = branches.all().stream()
                 .filter(branch -> !branch.recovering().get())
-                .filter(branch -> branch.inDoubt().map(LookupPace::isDue).orElse(false))
-                .limit(LOOKUP_LIMIT)
+                .filter(branch -> branch.inDoubt().map(LookupBackoff::isDue).orElse(false))
+                .limit(MAX_LOOKUP_SIZE)
                 .toList();
         if (due.isEmpty()) {
             return;
@@ -184,29 +186,29 @@ public final class BranchRecovery implements SmartLifecycle {
         List<LookupRequest.Item> items = due.stream()
                 .map(branch -> new LookupRequest.Item(branch.transaction().toString(), branches.participant()))
                 .toList();
-        LookupAnswer answer;
+        LookupAnswer response;
         try {
-            answer = coordinators.lookup(items, Deadline.in(PATIENCE));
+            response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
         } catch (CoordinatorUnavailableException e) {
             LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
-            due.forEach(branch -> tell(branch, new BranchEvent.NoFactLearned(false)));
+            due.forEach(branch -> dispatch(branch, new BranchEvent.NoFactLearned(false)));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
                     "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
                     due.size(),
                     e.getMessage());
-            due.forEach(branch -> tell(branch, new BranchEvent.NoFactLearned(true)));
+            due.forEach(branch -> dispatch(branch, new BranchEvent.NoFactLearned(true)));
             return;
         } catch (RuntimeException e) {
             LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
             return;
         }
-        answer.outcomes().forEach(this::learn);
-        horizons.note(answer.horizons());
+        response.outcomes().forEach(this::applyOutcome);
+        horizons.accept(response.horizons());
     }
 
-    private void learn(LookupAnswer.Item item) {
+    private void applyOutcome(LookupAnswer.Item item) {
         Optional<LookupOutcome> outcome = Arrays.stream(LookupOutcome.values())
                 .filter(known -> known.name().equals(item.outcome()))
                 .findFirst();
@@ -220,7 +222,7 @@ public final class BranchRecovery implements SmartLifecycle {
         BranchEvent event = outcome.get() == LookupOutcome.PENDING
                 ? new BranchEvent.NoFactLearned(true)
                 : new BranchEvent.OutcomeLearned(outcome.get());
-        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> tell(branch, event));
+        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> dispatch(branch, event));
     }
 
     /** Stops scheduling new rounds, and waits a limited time for running tasks without interrupting them. */

@@ -35,7 +35,7 @@ public final class BranchWork {
 
     private final Branches branches;
     private final UnitsOfWork units;
-    private final Identity identity;
+    private final ParticipantIdentity identity;
     private final Incarnations incarnations;
     private final String dataSource;
     private final Function<ResourceBranch, BranchAccess> access;
@@ -54,7 +54,7 @@ public final class BranchWork {
     public BranchWork(
             Branches branches,
             UnitsOfWork units,
-            Identity identity,
+            ParticipantIdentity identity,
             Incarnations incarnations,
             String dataSource,
             Function<ResourceBranch, BranchAccess> access) {
@@ -79,18 +79,18 @@ public final class BranchWork {
     Optional<BranchRead> beginRead(TransactionContext context) {
         TransactionId transaction = context.idIfBegun().orElse(null);
         // A caller that waits inside the branch holds its connection, and has not finished its work.
-        if (transaction == null || isAwaitedByCaller(context)) {
+        if (transaction == null || isCallerWaitingInBranch(context)) {
             return Optional.empty();
         }
         LiveBranch branch = branches.find(transaction).orElse(null);
         if (branch == null) {
-            refuseIfHeldElsewhere(context, transaction);
+            rejectIfHeldElsewhere(context, transaction);
             return Optional.empty();
         }
-        return BeanCreation.isUnderWay() ? Optional.empty() : branch.beginRead(context.deadline());
+        return BeanCreation.isInProgress() ? Optional.empty() : branch.beginRead(context.deadline());
     }
 
-    private boolean isAwaitedByCaller(TransactionContext context) {
+    private boolean isCallerWaitingInBranch(TransactionContext context) {
         return context.receivedCall()
                 .filter(call -> call.waiting().contains(identity.participant()))
                 .isPresent();
@@ -119,11 +119,11 @@ public final class BranchWork {
         identity.requireReachable();
         failUnretriedAttempt(context);
         TransactionId transaction = context.id();
-        Optional<BranchMember> before = ownMember(context);
-        refuseEarly(context, transaction, before);
-        boolean newCall = context.isInitiated() || before.isEmpty();
-        LiveBranch.Terms terms =
-                new LiveBranch.Terms(token(context, before), newCall, !readOnly, isolation, context.deadline());
+        Optional<BranchMember> previous = ownMember(context);
+        checkCanBegin(context, transaction, previous);
+        boolean newCall = context.isInitiated() || previous.isEmpty();
+        LiveBranch.WorkRequest terms =
+                new LiveBranch.WorkRequest(token(context, previous), newCall, !readOnly, isolation, context.deadline());
         UnitOfWork unit;
         try {
             unit = branches.begin(
@@ -132,52 +132,52 @@ public final class BranchWork {
                     (branch, resource) -> new UnitOfWork(context, manager, branch, resource, access.apply(resource)));
         } catch (BranchRefusedException e) {
             if (e.type() == ProblemType.NOT_READY) {
-                reportRefused(context, before);
+                reportRejection(context, previous);
             }
             throw e;
         }
         units.begun(unit);
         context.workBegan(identity.participant());
-        report(context, unit, before);
+        report(context, unit, previous);
         return unit;
     }
 
-    private void refuseEarly(TransactionContext context, TransactionId transaction, Optional<BranchMember> before) {
-        if (units.isAnswered()) {
-            reportRefused(context, before);
+    private void checkCanBegin(TransactionContext context, TransactionId transaction, Optional<BranchMember> previous) {
+        if (units.isResponseCommitted()) {
+            reportRejection(context, previous);
             throw new IllegalTransactionStateException(
                     "The HTTP response is already committed and can no longer report the branch. Finish all database"
                             + " work before writing the response.");
         }
-        if (before.isPresent() && before.get().member().vote() == Vote.NO) {
-            throw Refusals.over(
+        if (previous.isPresent() && previous.get().member().vote() == Vote.NO) {
+            throw Rejections.transactionOver(
                     transaction,
                     "The branch was rolled back earlier in this call"
                             + branches.abortReason(transaction)
-                                    .map(why -> " (" + why + ")")
+                                    .map(message -> " (" + message + ")")
                                     .orElse(""));
         }
-        if (isAwaitedByCaller(context)) {
-            throw Refusals.waitsForItself(transaction, identity.participant());
+        if (isCallerWaitingInBranch(context)) {
+            throw Rejections.waitsForItself(transaction, identity.participant());
         }
         if (branches.find(transaction).isEmpty()) {
-            refuseWhereNotHeld(context, transaction);
+            checkCanOpenBranch(context, transaction);
         }
     }
 
-    private void refuseIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
+    private void rejectIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
         String holder = context.receivedCall()
                 .flatMap(call -> call.live(identity.participant()))
                 .map(LiveMember::endpoint)
                 .orElse(null);
         if (holder != null && !holder.equals(identity.endpoint().get())) {
-            throw Refusals.heldAt(transaction, holder);
+            throw Rejections.heldAt(transaction, holder);
         }
     }
 
-    private void refuseWhereNotHeld(TransactionContext context, TransactionId transaction) {
-        refuseIfHeldElsewhere(context, transaction);
-        if (branches.isEnding()) {
+    private void checkCanOpenBranch(TransactionContext context, TransactionId transaction) {
+        rejectIfHeldElsewhere(context, transaction);
+        if (branches.isShuttingDown()) {
             throw new BranchRefusedException(
                     ProblemType.NOT_READY,
                     transaction,
@@ -185,31 +185,31 @@ public final class BranchWork {
         }
     }
 
-    private @Nullable String token(TransactionContext context, Optional<BranchMember> before) {
-        return before.isPresent()
-                ? before.get().member().token()
+    private @Nullable String token(TransactionContext context, Optional<BranchMember> previous) {
+        return previous.isPresent()
+                ? previous.get().member().token()
                 : context.receivedCall()
                         .flatMap(call -> call.live(identity.participant()))
                         .map(LiveMember::token)
                         .orElse(null);
     }
 
-    private void report(TransactionContext context, UnitOfWork unit, Optional<BranchMember> before) {
+    private void report(TransactionContext context, UnitOfWork unit, Optional<BranchMember> previous) {
         Work work = unit.branch()
                 .work()
                 .orElseThrow(() -> new IllegalStateException("A branch with a running unit of work must be open"));
-        int seen = context.isInitiated() ? before.map(BranchMember::seen).orElse(0) + 1 : 1;
+        int seen = context.isInitiated() ? previous.map(BranchMember::seen).orElse(0) + 1 : 1;
         context.reportOwn(identity.member(work, seen, null));
         boolean prepareNow = context.protocol().allowsShortcuts()
                 && context.receivedCall().map(ReceivedCall::prepareNow).orElse(false);
-        if (prepareNow && before.isEmpty()) {
-            context.beforeAnswer(() -> prepareForAnswer(context));
+        if (prepareNow && previous.isEmpty()) {
+            context.beforeAnswer(() -> prepareBeforeResponse(context));
         }
     }
 
-    private void reportRefused(TransactionContext context, Optional<BranchMember> before) {
-        BranchMember refused = before.map(member -> member.withVote(Vote.NO)).orElseGet(identity::refusing);
-        context.reportOwn(refused);
+    private void reportRejection(TransactionContext context, Optional<BranchMember> previous) {
+        BranchMember rejected = previous.map(member -> member.withVote(Vote.NO)).orElseGet(identity::memberVotingNo);
+        context.reportOwn(rejected);
         context.setRollbackOnly(reason("the participant could not accept the work"));
     }
 
@@ -218,7 +218,7 @@ public final class BranchWork {
      *
      * @throws WorkOutsideBranchException if its transaction manager uses another data source
      */
-    void requireItsConnection(UnitOfWork unit) {
+    void requireBranchConnection(UnitOfWork unit) {
         if (!unit.access().isUsedByCurrentTransaction()) {
             throw new WorkOutsideBranchException("The transaction manager \"" + unit.managerName()
                     + "\" does not use the data source \"" + dataSource + "\" of participant \""
@@ -241,24 +241,24 @@ public final class BranchWork {
         }
         if (!afterWork.isEmpty()) {
             afterWork.forEach(Runnable::run);
-            unit.keep(List.of(new AfterOutcome()));
+            unit.addCallbacks(List.of(new AfterOutcome()));
         }
         boolean alive = unit.end();
         if (!alive) {
             ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
             context.setRollbackOnly(reason(
                     context,
-                    unit.isCompletedWell() ? "the branch was rolled back concurrently" : "the unit of work failed"));
+                    unit.isLocallyCommitted() ? "the branch was rolled back concurrently" : "the unit of work failed"));
         }
-        List<TransactionSynchronization> rolledBack = unit.handOver();
+        List<TransactionSynchronization> rolledBack = unit.drainCallbacks();
         if (!rolledBack.isEmpty()) {
             // As after a local rollback, a transaction that a callback begins is independent.
-            TransactionContext.Scope apart = units.setApart();
+            TransactionContext.Scope independent = units.enterIndependentScope();
             try {
                 TransactionSynchronizationUtils.invokeAfterCompletion(
                         rolledBack, TransactionSynchronization.STATUS_ROLLED_BACK);
             } finally {
-                apart.close();
+                independent.close();
             }
         }
         return alive;
@@ -271,7 +271,7 @@ public final class BranchWork {
     }
 
     /** Discards the failed attempt that this invocation retries, if there is one. */
-    void retrying(TransactionContext context, MethodInvocation invocation) {
+    void recordRetry(TransactionContext context, MethodInvocation invocation) {
         failedAttempts.computeIfPresent(context, (key, failed) -> failed.isRetriedBy(invocation) ? null : failed);
     }
 
@@ -285,12 +285,12 @@ public final class BranchWork {
     }
 
     /** Prepares the branch and adds its early vote to the response, as requested by the last call. */
-    private void prepareForAnswer(TransactionContext context) {
+    private void prepareBeforeResponse(TransactionContext context) {
         failUnretriedAttempt(context);
         ownMember(context)
                 .filter(member -> member.member().vote() == null)
                 .ifPresent(member -> context.idIfBegun()
-                        .filter(incarnations::isOurs)
+                        .filter(incarnations::isKnown)
                         .flatMap(transaction -> vote(context, transaction, member))
                         .ifPresent(vote -> context.reportOwn(member.withVote(vote))));
     }
@@ -300,7 +300,7 @@ public final class BranchWork {
         return context.idIfBegun()
                 .flatMap(transaction -> ownMember(context).map(member -> {
                     Optional<Vote> vote =
-                            incarnations.learn(transaction) ? vote(context, transaction, member) : Optional.empty();
+                            incarnations.register(transaction) ? vote(context, transaction, member) : Optional.empty();
                     return member.withVote(vote.orElse(Vote.NO));
                 }));
     }
@@ -309,7 +309,7 @@ public final class BranchWork {
         Optional<Vote> vote = branches.find(transaction)
                 .flatMap(branch -> branch.vote(member.member().token()));
         if (vote.orElse(Vote.NO) == Vote.NO) {
-            branches.abortReason(transaction).ifPresent(why -> context.setRollbackOnly(reason(why)));
+            branches.abortReason(transaction).ifPresent(message -> context.setRollbackOnly(reason(message)));
         }
         return vote;
     }
@@ -329,12 +329,12 @@ public final class BranchWork {
     }
 
     /** Returns the reason that the branch has recorded, which includes the database's message, or else this one. */
-    private AbortReason reason(TransactionContext context, String otherwise) {
-        return reason(context.idIfBegun().flatMap(branches::abortReason).orElse(otherwise));
+    private AbortReason reason(TransactionContext context, String fallback) {
+        return reason(context.idIfBegun().flatMap(branches::abortReason).orElse(fallback));
     }
 
-    private AbortReason reason(String why) {
-        return new AbortReason(AbortReason.Code.VOTE_NO, identity.participant(), why);
+    private AbortReason reason(String message) {
+        return new AbortReason(AbortReason.Code.VOTE_NO, identity.participant(), message);
     }
 
     private final class AfterOutcome implements TransactionSynchronization {

@@ -39,11 +39,11 @@ public final class Branches implements AutoCloseable {
     private final Ledger ledger;
     private final NoticeCounters notices;
     private final Peers peers;
-    private final Duration firstLookup;
-    private final Duration longestLookup;
+    private final Duration initialLookupDelay;
+    private final Duration maxLookupDelay;
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
     private final RecentAborts recentAborts = new RecentAborts();
-    private volatile boolean ending;
+    private volatile boolean shuttingDown;
 
     private final ExecutorService callbackThreads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("assent-callbacks-", 0).factory());
@@ -52,22 +52,22 @@ public final class Branches implements AutoCloseable {
      * Creates an empty registry.
      *
      * @param peers queries other members when no coordinator reports the outcome
-     * @param firstLookup the delay before a prepared branch first looks up its outcome
-     * @param longestLookup the maximum delay between lookups
+     * @param initialLookupDelay the delay before a prepared branch first looks up its outcome
+     * @param maxLookupDelay the maximum delay between lookups
      */
     public Branches(
             BranchResource resource,
             Ledger ledger,
             NoticeCounters notices,
             Peers peers,
-            Duration firstLookup,
-            Duration longestLookup) {
+            Duration initialLookupDelay,
+            Duration maxLookupDelay) {
         this.resource = resource;
         this.ledger = ledger;
         this.notices = notices;
         this.peers = peers;
-        this.firstLookup = firstLookup;
-        this.longestLookup = longestLookup;
+        this.initialLookupDelay = initialLookupDelay;
+        this.maxLookupDelay = maxLookupDelay;
     }
 
     /** Returns the participant id. */
@@ -76,19 +76,19 @@ public final class Branches implements AutoCloseable {
     }
 
     /** Returns how many messages to process concurrently. Any more would only wait for connections. */
-    int usefulThreads() {
+    int maxConcurrency() {
         return resource.capacity() + 8;
     }
 
     /** Returns the number of branches that accept work, whether or not a unit is running. */
-    long working() {
+    long countWorking() {
         return live.values().stream()
                 .filter(branch -> branch.work().isPresent() && branch.inDoubt().isEmpty())
                 .count();
     }
 
     /** Returns the number of prepared branches that await a decision. */
-    long prepared() {
+    long countPrepared() {
         return live.values().stream()
                 .filter(branch -> branch.inDoubt().isPresent())
                 .count();
@@ -98,7 +98,7 @@ public final class Branches implements AutoCloseable {
     public Duration longestInDoubt() {
         return live.values().stream()
                 .flatMap(branch -> branch.inDoubt().stream())
-                .map(LookupPace::age)
+                .map(LookupBackoff::age)
                 .max(Duration::compareTo)
                 .orElse(Duration.ZERO);
     }
@@ -120,8 +120,8 @@ public final class Branches implements AutoCloseable {
      * @throws BranchRefusedException if the branch rejects the work or the deadline expires
      */
     <U extends LiveBranch.Unit> U begin(
-            TransactionId transaction, LiveBranch.Terms terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
-        return onBranch(transaction, branch -> branch.begin(terms, start));
+            TransactionId transaction, LiveBranch.WorkRequest terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
+        return withBranch(transaction, branch -> branch.begin(terms, start));
     }
 
     /**
@@ -130,7 +130,7 @@ public final class Branches implements AutoCloseable {
      * @return a future for the reply, which is empty if the message gets none
      */
     CompletableFuture<Optional<Reply>> receive(Message message) {
-        return onBranch(message.transaction(), branch -> branch.receive(message));
+        return withBranch(message.transaction(), branch -> branch.receive(message));
     }
 
     /** Rolls back the branch, prepared or not. The caller must know that the transaction aborts. */
@@ -153,27 +153,27 @@ public final class Branches implements AutoCloseable {
     }
 
     /** Returns the transaction's branch, adding it to the registry if necessary. */
-    LiveBranch takeInHand(TransactionId transaction) {
-        return live.computeIfAbsent(transaction, this::unknown);
+    LiveBranch getOrCreate(TransactionId transaction) {
+        return live.computeIfAbsent(transaction, this::newBranch);
     }
 
     /** Notifies the branches that are now at or below a horizon. */
     void horizonAdvanced() {
         for (LiveBranch branch : all()) {
             if (ledger.isForgotten(branch.transaction())) {
-                branch.tell(new BranchEvent.HorizonPassed());
+                branch.dispatch(new BranchEvent.HorizonPassed());
             }
         }
     }
 
     /** Rejects new branches from now on, for shutdown. Calls may still join an existing branch. */
-    void takeNoMore() {
-        ending = true;
+    void beginShutdown() {
+        shuttingDown = true;
     }
 
     /** Returns whether new branches are rejected because of a shutdown. */
-    public boolean isEnding() {
-        return ending;
+    public boolean isShuttingDown() {
+        return shuttingDown;
     }
 
     /**
@@ -181,16 +181,16 @@ public final class Branches implements AutoCloseable {
      *
      * @param work returns null if the branch has been dropped, and is then retried with a new instance
      */
-    private <T> T onBranch(TransactionId transaction, Function<LiveBranch, @Nullable T> work) {
+    private <T> T withBranch(TransactionId transaction, Function<LiveBranch, @Nullable T> work) {
         while (true) {
-            T result = work.apply(live.computeIfAbsent(transaction, this::unknown));
+            T result = work.apply(live.computeIfAbsent(transaction, this::newBranch));
             if (result != null) {
                 return result;
             }
         }
     }
 
-    private LiveBranch unknown(TransactionId transaction) {
+    private LiveBranch newBranch(TransactionId transaction) {
         return new LiveBranch(
                 ParticipantBranch.unknown(
                         transaction,
@@ -202,8 +202,8 @@ public final class Branches implements AutoCloseable {
                         notices,
                         recentAborts,
                         peers,
-                        new Callbacks(callbackThreads),
-                        new LookupPace(firstLookup, longestLookup),
+                        new DeferredCallbacks(callbackThreads),
+                        new LookupBackoff(initialLookupDelay, maxLookupDelay),
                         dropped -> live.remove(transaction, dropped)));
     }
 

@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class ForeignResources {
 
     /** Resource holders that only delegate to the branch's connection. */
-    private static final Set<String> HARMLESS = Set.of("org.mybatis.spring.SqlSessionHolder");
+    private static final Set<String> ALLOWED_HOLDERS = Set.of("org.mybatis.spring.SqlSessionHolder");
 
     private ForeignResources() {}
 
@@ -21,16 +21,16 @@ final class ForeignResources {
      *
      * @throws WorkOutsideBranchException for the first one found
      */
-    static void refuse(UnitOfWork unit) {
+    static void rejectIfPresent(UnitOfWork unit) {
         Object own = unit.manager() instanceof ResourceTransactionManager manager ? manager.getResourceFactory() : null;
         for (Map.Entry<Object, Object> bound :
                 TransactionSynchronizationManager.getResourceMap().entrySet()) {
-            boolean follows =
+            boolean synchronizedWithTransaction =
                     bound.getValue() instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
-            boolean ofBranch = bound.getKey() == own || bound.getKey() instanceof DataSource;
-            if (follows
-                    && !ofBranch
-                    && !HARMLESS.contains(bound.getValue().getClass().getName())) {
+            boolean belongsToBranch = bound.getKey() == own || bound.getKey() instanceof DataSource;
+            if (synchronizedWithTransaction
+                    && !belongsToBranch
+                    && !ALLOWED_HOLDERS.contains(bound.getValue().getClass().getName())) {
                 throw new WorkOutsideBranchException("Work with " + bound.getKey()
                         + " inside a branch would commit before the outcome of the distributed transaction is"
                         + " known. Move it to a method with @Transactional(propagation = NOT_SUPPORTED), or"

@@ -74,7 +74,7 @@ public final class HorizonTracker implements AutoCloseable {
         try {
             List<String> confirmed = Objects.requireNonNullElse(
                     coordinators.lookup(probes, Deadline.in(LOOKUP_TIMEOUT)).horizons(), List.of());
-            confirmed.stream().filter(this::advance).forEach(this::forget);
+            confirmed.stream().filter(this::advance).forEach(this::deleteExpired);
             horizons.stream()
                     .filter(horizon -> confirmed.stream().noneMatch(known -> covers(known, horizon)))
                     .findFirst()
@@ -102,10 +102,10 @@ public final class HorizonTracker implements AutoCloseable {
     }
 
     /** Advances to the horizons in a coordinator's response. */
-    void note(@Nullable List<String> horizons) {
+    void accept(@Nullable List<String> horizons) {
         Objects.requireNonNullElse(horizons, List.<String>of()).stream()
                 .filter(this::advance)
-                .forEach(horizon -> threads.execute(() -> forget(horizon)));
+                .forEach(horizon -> threads.execute(() -> deleteExpired(horizon)));
     }
 
     private boolean advance(String horizon) {
@@ -116,7 +116,7 @@ public final class HorizonTracker implements AutoCloseable {
         return advanced;
     }
 
-    private void forget(String horizon) {
+    private void deleteExpired(String horizon) {
         try {
             resource.forget(horizon);
         } catch (RuntimeException e) {

@@ -18,14 +18,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class Incarnations {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
-    private static final Duration REST = Duration.ofSeconds(10);
+    private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration MIN_REFRESH_INTERVAL = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(Incarnations.class);
 
     private final Ledger ledger;
     private final CoordinatorClient coordinators;
-    private final AtomicLong asked = new AtomicLong(System.nanoTime() - REST.toNanos());
+    private final AtomicLong lastRefreshNanos = new AtomicLong(System.nanoTime() - MIN_REFRESH_INTERVAL.toNanos());
 
     /** Creates an instance that consults the ledger first and then the coordinators. */
     public Incarnations(Ledger ledger, CoordinatorClient coordinators) {
@@ -37,9 +37,9 @@ public final class Incarnations {
      * Returns whether the participant's own coordinators began the transaction. If the ledger does not know, the
      * coordinators are queried, subject to a rate limit.
      */
-    public boolean isOurs(TransactionId transaction) {
+    public boolean isKnown(TransactionId transaction) {
         if (!ledger.knows(transaction)) {
-            askNowAndThen();
+            refreshIfDue();
         }
         return ledger.knows(transaction);
     }
@@ -50,15 +50,15 @@ public final class Incarnations {
      *
      * @return whether the incarnation is now known; false if it could not be persisted
      */
-    public boolean learn(TransactionId transaction) {
+    public boolean register(TransactionId transaction) {
         return ledger.learn(transaction.incarnationText());
     }
 
-    private void askNowAndThen() {
-        long last = asked.get();
+    private void refreshIfDue() {
+        long last = lastRefreshNanos.get();
         long now = System.nanoTime();
-        if (now - last >= REST.toNanos() && asked.compareAndSet(last, now)) {
-            ask();
+        if (now - last >= MIN_REFRESH_INTERVAL.toNanos() && lastRefreshNanos.compareAndSet(last, now)) {
+            refresh();
         }
     }
 
@@ -67,9 +67,9 @@ public final class Incarnations {
      *
      * @return whether a coordinator responded
      */
-    boolean ask() {
+    boolean refresh() {
         try {
-            ClusterView cluster = coordinators.cluster(Deadline.in(PATIENCE));
+            ClusterView cluster = coordinators.cluster(Deadline.in(REFRESH_TIMEOUT));
             for (ClusterView.Group group : cluster.groups()) {
                 if (group.incarnation() != null) {
                     ledger.learn(group.incarnation());

@@ -49,10 +49,10 @@ final class LiveBranch {
     private static final Logger LOG = LoggerFactory.getLogger(LiveBranch.class);
 
     /** The pause between two reads of the facts whose results must agree. */
-    private static final Duration READING_PAUSE = Duration.ofMillis(100);
+    private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
 
     /** Twice as long as a coordinator waits for all members to pre-commit. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PRE_COMMIT_TIMEOUT = Duration.ofSeconds(10);
 
     private final TransactionId transaction;
     private final ResourceBranch resource;
@@ -68,7 +68,7 @@ final class LiveBranch {
     private boolean dropped;
 
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
-    private volatile @Nullable Deadline patience;
+    private volatile @Nullable Deadline preCommitDeadline;
 
     /** The thread that holds read leases; {@code leases} counts them. */
     private @Nullable Thread reader;
@@ -82,7 +82,7 @@ final class LiveBranch {
     private @Nullable Unit unit;
 
     /** The pending reply to a message that the role can handle only after the unit has ended. */
-    private @Nullable CompletableFuture<Optional<Reply>> waiting;
+    private @Nullable CompletableFuture<Optional<Reply>> pendingReply;
 
     /**
      * The collaborators that a branch reports to, and the schedule of its outcome lookups.
@@ -93,8 +93,8 @@ final class LiveBranch {
             NoticeCounters notices,
             RecentAborts recentAborts,
             Peers peers,
-            Callbacks callbacks,
-            LookupPace pace,
+            DeferredCallbacks callbacks,
+            LookupBackoff lookupBackoff,
             Consumer<LiveBranch> dropped) {}
 
     /** A unit of work that runs in the branch. */
@@ -106,7 +106,8 @@ final class LiveBranch {
     }
 
     /** The parameters of a request to work in a branch. */
-    record Terms(@Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
+    record WorkRequest(
+            @Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
 
     LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
         this.transaction = state.transaction();
@@ -126,17 +127,17 @@ final class LiveBranch {
     }
 
     /** Returns the lookup schedule if the branch is in doubt, otherwise empty. */
-    Optional<LookupPace> inDoubt() {
-        return state.isInDoubt() ? Optional.of(collaborators.pace()) : Optional.empty();
+    Optional<LookupBackoff> inDoubt() {
+        return state.isInDoubt() ? Optional.of(collaborators.lookupBackoff()) : Optional.empty();
     }
 
     /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
-    private <T extends @Nullable Object> T alone(Supplier<T> work) {
+    private <T extends @Nullable Object> T withLock(Supplier<T> work) {
         lock.lock();
         try {
             return work.get();
         } finally {
-            if (!dropped && unit == null && waiting == null && state.mayBeDropped()) {
+            if (!dropped && unit == null && pendingReply == null && state.mayBeDropped()) {
                 dropped = true;
                 collaborators.dropped().accept(this);
             }
@@ -152,21 +153,21 @@ final class LiveBranch {
      * @return the unit, or null if this branch has been dropped and must be looked up again
      * @throws BranchRefusedException if the role rejects the work, or the deadline expires while another unit runs
      */
-    <U extends Unit> @Nullable U begin(Terms terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
-        return this.<@Nullable U>alone(() -> {
-            awaitUnitEnd(terms.deadline());
+    <U extends Unit> @Nullable U begin(WorkRequest request, BiFunction<LiveBranch, ResourceBranch, U> start) {
+        return this.<@Nullable U>withLock(() -> {
+            awaitUnitEnd(request.deadline());
             if (dropped) {
                 return null;
             }
-            deadline = terms.deadline();
-            isolation = terms.isolation();
+            deadline = request.deadline();
+            isolation = request.isolation();
             if (deadline.isOver()) {
                 perform(new BranchEvent.DeadlinePassed());
             }
-            BranchAction answer =
-                    perform(new BranchEvent.WorkRequested(terms.token(), terms.newCall(), terms.writing()));
-            if (answer instanceof BranchAction.RefuseWork refused) {
-                throw Refusals.of(refused.reason(), transaction);
+            BranchAction response =
+                    perform(new BranchEvent.WorkRequested(request.token(), request.newCall(), request.writing()));
+            if (response instanceof BranchAction.RefuseWork rejection) {
+                throw Rejections.of(rejection.reason(), transaction);
             }
             U begun = start.apply(this, resource);
             unit = begun;
@@ -206,10 +207,10 @@ final class LiveBranch {
      * @throws BranchRefusedException if the branch is prepared, so that its work cannot be read
      */
     Optional<BranchRead> beginRead(Deadline until) {
-        return alone(() -> {
+        return withLock(() -> {
             awaitUnitEnd(until);
             if (state.isInDoubt()) {
-                throw Refusals.unreadable(transaction);
+                throw Rejections.unreadable(transaction);
             }
             if (dropped || !(state.condition() instanceof BranchCondition.Working working)) {
                 return Optional.empty();
@@ -234,8 +235,8 @@ final class LiveBranch {
         try {
             if (!isWorking(token)) {
                 throw state.isInDoubt()
-                        ? Refusals.unreadable(transaction)
-                        : Refusals.over(transaction, "The branch ended while a query was using it");
+                        ? Rejections.unreadable(transaction)
+                        : Rejections.transactionOver(transaction, "The branch ended while a query was using it");
             }
             return call.run();
         } finally {
@@ -245,7 +246,7 @@ final class LiveBranch {
 
     /** Runs the action and ends a lease. */
     void endRead(Runnable action) {
-        this.<@Nullable Void>alone(() -> {
+        this.<@Nullable Void>withLock(() -> {
             if (--leases == 0) {
                 reader = null;
             }
@@ -257,18 +258,18 @@ final class LiveBranch {
     /**
      * Ends the running unit of work, and processes any message that was waiting for it.
      *
-     * @param trouble a description of why the branch lacks some of the unit's work, or null if it has all of it
+     * @param failure a description of why the branch lacks some of the unit's work, or null if it has all of it
      * @param callbacks the unit's callbacks, which run once the outcome is known
      * @return whether the branch can still commit; it may already be prepared
      */
-    boolean end(@Nullable String trouble, List<TransactionSynchronization> callbacks) {
-        return alone(() -> {
+    boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks) {
+        return withLock(() -> {
             unit = null;
-            collaborators.callbacks().keep(callbacks);
-            BranchAction answer = perform(new BranchEvent.UnitEnded(trouble == null, trouble));
-            if (waiting != null) {
-                waiting.complete(replyIn(answer));
-                waiting = null;
+            collaborators.callbacks().addAll(callbacks);
+            BranchAction response = perform(new BranchEvent.UnitEnded(failure == null, failure));
+            if (pendingReply != null) {
+                pendingReply.complete(replyIn(response));
+                pendingReply = null;
             }
             return state.why() == null;
         });
@@ -282,26 +283,26 @@ final class LiveBranch {
      */
     @Nullable
     CompletableFuture<Optional<Reply>> receive(Message message) {
-        return this.<@Nullable CompletableFuture<Optional<Reply>>>alone(() -> {
+        return this.<@Nullable CompletableFuture<Optional<Reply>>>withLock(() -> {
             if (dropped) {
                 return null;
             }
             PendingOperation before = state.operation();
-            BranchAction answer = perform(new BranchEvent.MessageReceived(message));
+            BranchAction response = perform(new BranchEvent.MessageReceived(message));
             PendingOperation now = state.operation();
             if (now == null || !now.awaitsUnit() || now.equals(before)) {
-                return CompletableFuture.completedFuture(replyIn(answer));
+                return CompletableFuture.completedFuture(replyIn(response));
             }
-            if (waiting != null) {
-                waiting.complete(Optional.empty());
+            if (pendingReply != null) {
+                pendingReply.complete(Optional.empty());
             }
-            waiting = new CompletableFuture<>();
-            return waiting;
+            pendingReply = new CompletableFuture<>();
+            return pendingReply;
         });
     }
 
-    private static Optional<Reply> replyIn(@Nullable BranchAction answer) {
-        return answer instanceof BranchAction.Reply given ? Optional.of(given.reply()) : Optional.empty();
+    private static Optional<Reply> replyIn(@Nullable BranchAction response) {
+        return response instanceof BranchAction.Reply reply ? Optional.of(reply.reply()) : Optional.empty();
     }
 
     /**
@@ -311,27 +312,27 @@ final class LiveBranch {
      * @return the vote, or empty if the token does not match or a unit is running
      */
     Optional<Vote> vote(@Nullable String token) {
-        return alone(() -> {
+        return withLock(() -> {
             Work work = state.work();
             if (work == null || work.running() || !Objects.equals(token, work.token())) {
                 return Optional.empty();
             }
-            BranchAction answer = perform(new BranchEvent.VoteRequested());
-            return Optional.of(answer instanceof BranchAction.ReportVote reported ? reported.vote() : Vote.NO);
+            BranchAction response = perform(new BranchEvent.VoteRequested());
+            return Optional.of(response instanceof BranchAction.ReportVote reported ? reported.vote() : Vote.NO);
         });
     }
 
     /** Processes an event that needs no reply. */
-    void tell(BranchEvent event) {
-        this.<@Nullable BranchAction>alone(() -> dropped ? null : perform(event));
+    void dispatch(BranchEvent event) {
+        this.<@Nullable BranchAction>withLock(() -> dropped ? null : perform(event));
     }
 
     /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */
     void foundPrepared() {
         boolean known = state.isInDoubt();
-        tell(new BranchEvent.FoundPrepared(null, null));
+        dispatch(new BranchEvent.FoundPrepared(null, null));
         if (!known) {
-            inDoubt().ifPresent(LookupPace::hurry);
+            inDoubt().ifPresent(LookupBackoff::makeDue);
         }
     }
 
@@ -342,12 +343,12 @@ final class LiveBranch {
         if (open && !now.overdue() && deadline.isOver()) {
             return Optional.of(new BranchEvent.DeadlinePassed());
         }
-        Deadline until = patience;
-        boolean patienceEnded = until != null
+        Deadline until = preCommitDeadline;
+        boolean preCommitTimedOut = until != null
                 && until.isOver()
                 && now.condition() instanceof BranchCondition.PreCommitted known
                 && !known.patienceEnded();
-        return patienceEnded ? Optional.of(new BranchEvent.PatienceEnded()) : Optional.empty();
+        return preCommitTimedOut ? Optional.of(new BranchEvent.PatienceEnded()) : Optional.empty();
     }
 
     /** Returns the flag that is set while recovery has a task for this branch. */
@@ -361,8 +362,8 @@ final class LiveBranch {
      * @return the role's reply to the source of the event, or null if there is none
      */
     private @Nullable BranchAction perform(BranchEvent first) {
-        boolean doubted = state.isInDoubt();
-        BranchAction answer = null;
+        boolean wasInDoubt = state.isInDoubt();
+        BranchAction response = null;
         for (BranchEvent event = first; event != null; ) {
             BranchStep step = state.on(event);
             state = step.next();
@@ -370,29 +371,29 @@ final class LiveBranch {
             event = null;
             for (BranchAction action : step.actions()) {
                 switch (action) {
-                    case BranchAction.Reporting reporting -> event = report(reporting);
-                    case BranchAction.RefuseWork refusal -> answer = refusal;
-                    case BranchAction.ReportVote vote -> answer = vote;
-                    case BranchAction.Reply reply -> answer = reply;
+                    case BranchAction.Reporting reporting -> event = execute(reporting);
+                    case BranchAction.RefuseWork rejection -> response = rejection;
+                    case BranchAction.ReportVote vote -> response = vote;
+                    case BranchAction.Reply reply -> response = reply;
                     case BranchAction.GrantWork grant -> {}
                     case BranchAction.CancelUnit cancel -> cancelUnit();
-                    case BranchAction.AskPeers question -> ask(question);
-                    case BranchAction.Note note -> collaborators.notices().noticed(transaction, note.notice());
+                    case BranchAction.AskPeers inquiry -> inquire(inquiry);
+                    case BranchAction.Note note -> collaborators.notices().record(transaction, note.notice());
                 }
             }
         }
-        noteDoubt(doubted);
-        collaborators.recentAborts().explain(state, answer);
-        collaborators.callbacks().runWhenOver(state);
-        return answer;
+        startTimers(wasInDoubt);
+        collaborators.recentAborts().record(state, response);
+        collaborators.callbacks().runIfCompleted(state);
+        return response;
     }
 
-    private void noteDoubt(boolean doubted) {
-        if (state.isInDoubt() && !doubted) {
-            collaborators.pace().start();
+    private void startTimers(boolean wasInDoubt) {
+        if (state.isInDoubt() && !wasInDoubt) {
+            collaborators.lookupBackoff().start();
         }
-        if (patience == null && state.condition() instanceof BranchCondition.PreCommitted) {
-            patience = Deadline.in(PATIENCE);
+        if (preCommitDeadline == null && state.condition() instanceof BranchCondition.PreCommitted) {
+            preCommitDeadline = Deadline.in(PRE_COMMIT_TIMEOUT);
         }
     }
 
@@ -403,19 +404,19 @@ final class LiveBranch {
     }
 
     /** Sends inquiries to peers. Their replies arrive later as events. */
-    private void ask(BranchAction.AskPeers question) {
-        for (Member peer : question.peers()) {
+    private void inquire(BranchAction.AskPeers inquiry) {
+        for (Member peer : inquiry.peers()) {
             collaborators
                     .peers()
-                    .ask(
+                    .inquire(
                             peer,
                             new Message.Inquire(
-                                    transaction, peer.participant(), question.term(), false, state.participant()),
-                            told -> tell(new BranchEvent.PeerAnswered(question.term(), told)));
+                                    transaction, peer.participant(), inquiry.term(), false, state.participant()),
+                            reported -> dispatch(new BranchEvent.PeerAnswered(inquiry.term(), reported)));
         }
     }
 
-    private BranchEvent report(BranchAction.Reporting action) {
+    private BranchEvent execute(BranchAction.Reporting action) {
         return switch (action) {
             case BranchAction.BeginWork work ->
                 resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
@@ -437,7 +438,7 @@ final class LiveBranch {
             case BranchAction.WriteKnown known -> new BranchEvent.KnownWritten(resource.writeKnown(known.members()));
             case BranchAction.ReadFacts read -> {
                 if (read.again()) {
-                    LockSupport.parkNanos(READING_PAUSE.toNanos());
+                    LockSupport.parkNanos(READ_RETRY_DELAY.toNanos());
                 }
                 yield resource.readFacts();
             }
@@ -452,8 +453,8 @@ final class LiveBranch {
 
     private BranchEvent prepare() {
         PrepareResult result = resource.prepare();
-        boolean spoken = result == PrepareResult.FAILED || result == PrepareResult.UNKNOWN;
+        boolean failed = result == PrepareResult.FAILED || result == PrepareResult.UNKNOWN;
         return new BranchEvent.PrepareEnded(
-                result, spoken ? resource.objection().orElse(null) : null);
+                result, failed ? resource.objection().orElse(null) : null);
     }
 }

@@ -61,7 +61,7 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
             return invocation.proceed();
         }
         TransactionContext.Scope scope = isIndependent(attribute, invocation.getMethod(), type)
-                ? setApart()
+                ? enterIndependentScope()
                 : units.requestIsolation(SpringTransactions.isolationOf(attribute));
         try {
             return invocation.proceed();
@@ -80,12 +80,12 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         };
     }
 
-    private TransactionContext.Scope setApart() {
-        TransactionContext.Scope aside = RequestResources.setAside(manager.getIfUnique(), orm.get());
-        TransactionContext.Scope apart = units.setApart();
+    private TransactionContext.Scope enterIndependentScope() {
+        TransactionContext.Scope suspended = RequestResources.suspend(manager.getIfUnique(), orm.get());
+        TransactionContext.Scope independent = units.enterIndependentScope();
         return () -> {
-            apart.close();
-            aside.close();
+            independent.close();
+            suspended.close();
         };
     }
 }

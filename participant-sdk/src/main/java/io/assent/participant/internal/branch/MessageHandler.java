@@ -35,7 +35,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private static final Duration LINGER = Duration.ofMillis(20);
 
     /** How long a request waits for its first result. */
-    private static final Duration PATIENCE = Duration.ofSeconds(9);
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(9);
 
     private static final Logger LOG = LoggerFactory.getLogger(MessageHandler.class);
 
@@ -44,7 +44,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private final HorizonTracker horizons;
     private final DirectVotes directVotes;
     private final Semaphore permits;
-    private final Map<Key, CompletableFuture<Optional<Reply>>> atWork = new ConcurrentHashMap<>();
+    private final Map<Key, CompletableFuture<Optional<Reply>>> inProgress = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("assent-message-", 0).factory());
 
@@ -59,7 +59,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         this.incarnations = incarnations;
         this.horizons = horizons;
         this.directVotes = directVotes;
-        this.permits = new Semaphore(branches.usefulThreads());
+        this.permits = new Semaphore(branches.maxConcurrency());
     }
 
     /** The deduplication key: the identity of a message (rule P5) and the other fields that affect its reply. */
@@ -81,7 +81,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         for (MessageForm form : Optional.ofNullable(batch.messages()).orElse(List.of())) {
             form.toMessage(now)
                     .filter(message -> message.branch().equals(branches.participant()))
-                    .ifPresent(message -> results.add(workOn(message)));
+                    .ifPresent(message -> results.add(submit(message)));
         }
         awaitFirst(results);
         return new ReplyBatch(results.stream()
@@ -91,23 +91,23 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
                 .toList());
     }
 
-    private CompletableFuture<Optional<Reply>> workOn(Message message) {
+    private CompletableFuture<Optional<Reply>> submit(Message message) {
         Key key = Key.of(message);
-        CompletableFuture<Optional<Reply>> fresh = new CompletableFuture<>();
-        CompletableFuture<Optional<Reply>> running = atWork.putIfAbsent(key, fresh);
+        CompletableFuture<Optional<Reply>> created = new CompletableFuture<>();
+        CompletableFuture<Optional<Reply>> running = inProgress.putIfAbsent(key, created);
         if (running != null) {
             return running;
         }
-        threads.execute(() -> handle(key, message, fresh));
-        return fresh;
+        threads.execute(() -> handle(key, message, created));
+        return created;
     }
 
     private void handle(Key key, Message message, CompletableFuture<Optional<Reply>> result) {
         permits.acquireUninterruptibly();
-        CompletableFuture<Optional<Reply>> answer = CompletableFuture.completedFuture(Optional.empty());
+        CompletableFuture<Optional<Reply>> pendingReply = CompletableFuture.completedFuture(Optional.empty());
         try {
-            if (mayBeObeyed(message)) {
-                answer = branches.receive(message);
+            if (registerIncarnationIfNeeded(message)) {
+                pendingReply = branches.receive(message);
             }
         } catch (RuntimeException e) {
             LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
@@ -115,10 +115,10 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             permits.release();
         }
         // The reply may have to wait for a unit of work to end, so do not block here.
-        CompletableFuture<Void> unused = answer.thenAccept(reply -> {
-            Optional<Reply> told = reply.map(given -> toldDirectly(message, given));
-            atWork.remove(key);
-            result.complete(told);
+        CompletableFuture<Void> unused = pendingReply.thenAccept(reply -> {
+            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original));
+            inProgress.remove(key);
+            result.complete(finalReply);
         });
     }
 
@@ -128,7 +128,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
      * <p>Acceptors may receive only YES, which implies that the branch is durably prepared (Q5). They must register the
      * members named by the leader of the birth term, because no one else proposes at ballot 0 (Q8).
      */
-    private Reply toldDirectly(Message message, Reply reply) {
+    private Reply withDirectVote(Message message, Reply reply) {
         boolean direct = reply instanceof Reply.Voted voted
                 && voted.vote() == Vote.YES
                 && message instanceof Message.Prepare prepare
@@ -151,9 +151,9 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
     }
 
-    private boolean mayBeObeyed(Message message) {
-        boolean promise = message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
-        return !promise || incarnations.learn(message.transaction());
+    private boolean registerIncarnationIfNeeded(Message message) {
+        boolean mayPrepareOrCommit = message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
+        return !mayPrepareOrCommit || incarnations.register(message.transaction());
     }
 
     private static void awaitFirst(List<CompletableFuture<Optional<Reply>>> results) {
@@ -161,14 +161,14 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             return;
         }
         CompletableFuture<?>[] all = results.toArray(CompletableFuture[]::new);
-        if (await(CompletableFuture.anyOf(all), PATIENCE)) {
+        if (await(CompletableFuture.anyOf(all), REPLY_TIMEOUT)) {
             await(CompletableFuture.allOf(all), LINGER);
         }
     }
 
-    private static boolean await(CompletableFuture<?> future, Duration atMost) {
+    private static boolean await(CompletableFuture<?> future, Duration timeout) {
         try {
-            future.get(atMost.toMillis(), TimeUnit.MILLISECONDS);
+            future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException e) {
             return false;

@@ -21,8 +21,8 @@ public final class NoticeCounters {
     }
 
     /** Records a notice for the transaction's branch. */
-    void noticed(TransactionId transaction, Notice notice) {
-        noticed(transaction, notice, "See the runbook");
+    void record(TransactionId transaction, Notice notice) {
+        record(transaction, notice, "See the runbook");
     }
 
     /**
@@ -30,7 +30,7 @@ public final class NoticeCounters {
      *
      * @param advice the remedy to log if the notice is an alert, as a sentence without the final period
      */
-    void noticed(TransactionId transaction, Notice notice, String advice) {
+    void record(TransactionId transaction, Notice notice, String advice) {
         counts.merge(notice, 1L, Long::sum);
         if (notice.isAlert()) {
             LOG.error(

@@ -59,7 +59,7 @@ final class ObservedBranch implements ResourceBranch {
 
     @Override
     public PrepareResult prepare() {
-        return observed("prepare", branch::prepare, result -> result.name().toLowerCase(Locale.ROOT));
+        return observe("prepare", branch::prepare, result -> result.name().toLowerCase(Locale.ROOT));
     }
 
     @Override
@@ -69,15 +69,15 @@ final class ObservedBranch implements ResourceBranch {
 
     @Override
     public boolean commitPrepared() {
-        return observed("commit", branch::commitPrepared, ObservedBranch::whetherDone);
+        return observe("commit", branch::commitPrepared, ObservedBranch::resultTag);
     }
 
     @Override
     public boolean commitOnePhase() {
-        return observed("commit", branch::commitOnePhase, ObservedBranch::whetherDone);
+        return observe("commit", branch::commitOnePhase, ObservedBranch::resultTag);
     }
 
-    private static String whetherDone(boolean done) {
+    private static String resultTag(boolean done) {
         return done ? "done" : "unknown";
     }
 
@@ -91,17 +91,17 @@ final class ObservedBranch implements ResourceBranch {
         rollBack(branch::rollBack);
     }
 
-    private void rollBack(Runnable way) {
-        observed(
+    private void rollBack(Runnable rollback) {
+        observe(
                 "rollback",
                 () -> {
-                    way.run();
+                    rollback.run();
                     return true;
                 },
-                ObservedBranch::whetherDone);
+                ObservedBranch::resultTag);
     }
 
-    private <T> T observed(String step, Supplier<T> work, Function<T, String> result) {
+    private <T> T observe(String step, Supplier<T> work, Function<T, String> result) {
         if (call == null) {
             return work.get();
         }

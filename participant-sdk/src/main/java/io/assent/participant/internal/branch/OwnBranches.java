@@ -34,8 +34,8 @@ public final class OwnBranches implements LocalBranches {
     }
 
     @Override
-    public Scope enterRequest(TransactionContext context, BooleanSupplier answered) {
-        return units.enterRequest(context, answered)::close;
+    public Scope enterRequest(TransactionContext context, BooleanSupplier responseCommitted) {
+        return units.enterRequest(context, responseCommitted)::close;
     }
 
     @Override
@@ -50,12 +50,12 @@ public final class OwnBranches implements LocalBranches {
         PlatformTransactionManager primary = manager.getIfUnique();
         TransactionContext.Scope watched =
                 outermost ? orm.watchEntities(context, RequestResources.find(primary)) : () -> {};
-        TransactionContext.Scope aside = RequestResources.setAside(primary, orm);
+        TransactionContext.Scope suspended = RequestResources.suspend(primary, orm);
         return () -> {
             try {
                 watched.close();
             } finally {
-                aside.close();
+                suspended.close();
                 entered.close();
             }
         };

@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 public interface Peers {
 
     /** Sends no inquiries. */
-    Peers NONE = (peer, inquiry, told) -> {};
+    Peers NONE = (peer, inquiry, onReply) -> {};
 
     /**
      * Sends an inquiry to one peer without blocking.
      *
      * @param peer the peer, as named by a coordinator
      * @param inquiry the inquiry, which identifies the inquiring branch
-     * @param told called once on another thread if the peer replies, and otherwise never
+     * @param onReply called once on another thread if the peer replies, and otherwise never
      */
-    void ask(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> told);
+    void inquire(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> onReply);
 }

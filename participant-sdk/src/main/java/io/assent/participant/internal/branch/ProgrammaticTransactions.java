@@ -101,7 +101,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         BEGINNING.remove();
         units.endCompletedUnit();
         if (applies(definition, TransactionDefinition.PROPAGATION_REQUIRES_NEW)) {
-            independent.put(transaction, units.setApart());
+            independent.put(transaction, units.enterIndependentScope());
         }
         Scope isolation = definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
                 ? () -> {}
@@ -130,7 +130,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
                     + " distributed transaction here, because Spring would not report when it ends. Move the work to a"
                     + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }
-        Scope scope = units.setApart();
+        Scope scope = units.enterIndependentScope();
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void afterCompletion(int outcome) {

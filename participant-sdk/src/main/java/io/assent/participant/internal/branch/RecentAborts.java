@@ -17,69 +17,69 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers why the last {@value #KEPT} failed branches could not commit, for diagnostics. A branch cannot hold the
+ * Remembers why the last {@value #MAX_ENTRIES} failed branches could not commit, for diagnostics. A branch cannot hold the
  * reason itself, because it is dropped as soon as it has rolled back. This class is thread-safe.
  */
 final class RecentAborts {
 
-    private static final int KEPT = 10_000;
+    private static final int MAX_ENTRIES = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecentAborts.class);
-    private final Map<TransactionId, Remembered> remembered = new LinkedHashMap<>();
+    private final Map<TransactionId, Entry> entries = new LinkedHashMap<>();
 
-    private static final class Remembered {
+    private static final class Entry {
         private final Set<String> logged = new HashSet<>();
-        private @Nullable String why;
+        private @Nullable String reason;
     }
 
     /** Returns why the transaction's branch was rolled back, if the reason is still known. */
     synchronized Optional<String> of(TransactionId transaction) {
-        return Optional.ofNullable(remembered.get(transaction)).map(known -> known.why);
+        return Optional.ofNullable(entries.get(transaction)).map(entry -> entry.reason);
     }
 
     /**
      * Records why a branch must roll back. If the reply rejects a vote request or a one-phase commit, each distinct
      * reason is also logged once, so that an operator can always find it.
      *
-     * @param answer the reply to the requester, or null
+     * @param response the reply to the requester, or null
      */
-    void explain(ParticipantBranch branch, @Nullable BranchAction answer) {
-        String why = branch.why();
-        String refusal = refusal(answer, why == null ? "the state of the branch is uncertain" : why);
-        if (why == null && refusal == null) {
+    void record(ParticipantBranch branch, @Nullable BranchAction response) {
+        String reason = branch.why();
+        String replyReason = reasonInReply(response, reason == null ? "the state of the branch is uncertain" : reason);
+        if (reason == null && replyReason == null) {
             return;
         }
         boolean first;
         synchronized (this) {
-            Remembered known = remembered.computeIfAbsent(branch.transaction(), t -> new Remembered());
-            if (remembered.size() > KEPT) {
-                remembered.remove(remembered.keySet().iterator().next());
+            Entry entry = entries.computeIfAbsent(branch.transaction(), t -> new Entry());
+            if (entries.size() > MAX_ENTRIES) {
+                entries.remove(entries.keySet().iterator().next());
             }
-            if (why != null) {
-                known.why = why;
+            if (reason != null) {
+                entry.reason = reason;
             }
-            first = refusal != null && known.logged.add(refusal);
+            first = replyReason != null && entry.logged.add(replyReason);
         }
         if (first) {
             LOG.info(
                     "A branch will not commit: transaction={} participant={} reason={}",
                     branch.transaction(),
                     branch.participant(),
-                    refusal);
+                    replyReason);
         }
     }
 
     /** Returns the reason for a NO or ABORTED reply, or null for any other reply. */
-    private static @Nullable String refusal(@Nullable BranchAction answer, String why) {
-        if (answer instanceof BranchAction.ReportVote own && own.vote() == Vote.NO) {
-            return why;
+    private static @Nullable String reasonInReply(@Nullable BranchAction response, String reason) {
+        if (response instanceof BranchAction.ReportVote own && own.vote() == Vote.NO) {
+            return reason;
         }
-        Reply reply = answer instanceof BranchAction.Reply given ? given.reply() : null;
+        Reply reply = response instanceof BranchAction.Reply action ? action.reply() : null;
         if (reply instanceof Reply.Voted voted && voted.vote() == Vote.NO) {
-            return Objects.requireNonNullElse(voted.reason(), why);
+            return Objects.requireNonNullElse(voted.reason(), reason);
         }
-        return reply instanceof Reply.OutcomeReported told && told.outcome() == Outcome.ABORTED
-                ? Objects.requireNonNullElse(told.reason(), why)
+        return reply instanceof Reply.OutcomeReported reported && reported.outcome() == Outcome.ABORTED
+                ? Objects.requireNonNullElse(reported.reason(), reason)
                 : null;
     }
 }

@@ -13,7 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class RequestResources {
 
-    private static final TransactionContext.Scope NOTHING = () -> {};
+    private static final TransactionContext.Scope NO_OP = () -> {};
 
     private RequestResources() {}
 
@@ -26,10 +26,10 @@ final class RequestResources {
     }
 
     /** Unbinds the resource until the scope is closed. */
-    static TransactionContext.Scope setAside(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
+    static TransactionContext.Scope suspend(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
         Object resource = find(manager);
         if (resource == null || !(manager instanceof ResourceTransactionManager resources)) {
-            return NOTHING;
+            return NO_OP;
         }
         orm.releaseConnection(resource);
         Object key = resources.getResourceFactory();
@@ -43,7 +43,7 @@ final class RequestResources {
      */
     static TransactionContext.Scope share(PlatformTransactionManager manager, OrmSupport orm) {
         Object resource = find(manager);
-        return resource != null && orm.releaseConnection(resource) ? NOTHING : setAside(manager, orm);
+        return resource != null && orm.releaseConnection(resource) ? NO_OP : suspend(manager, orm);
     }
 
     /** Makes a shared persistence context give its connection back. */

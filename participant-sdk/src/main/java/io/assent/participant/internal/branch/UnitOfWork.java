@@ -18,20 +18,20 @@ import org.springframework.transaction.support.TransactionSynchronization;
 final class UnitOfWork implements LiveBranch.Unit {
 
     /** The maximum length of a failure description, since one message may carry many of them. */
-    private static final int TROUBLE_LIMIT = 500;
+    private static final int MAX_REASON_LENGTH = 500;
 
     private final TransactionContext context;
     private final LiveBranch branch;
     private final PlatformTransactionManager manager;
     private final ResourceBranch resource;
     private final BranchAccess access;
-    private final List<TransactionSynchronization> kept = new ArrayList<>();
+    private final List<TransactionSynchronization> callbacks = new ArrayList<>();
     private @Nullable TransactionExecution execution;
     private String managerName = "";
     private boolean suspended;
     private boolean advised;
     private boolean completed;
-    private boolean completedWell;
+    private boolean locallyCommitted;
     private boolean undone;
     private @Nullable String failure;
 
@@ -90,7 +90,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Returns whether the given Spring transaction is the unit's own, rather than one inside it. */
-    boolean is(TransactionExecution transaction) {
+    boolean runsAs(TransactionExecution transaction) {
         return execution == transaction;
     }
 
@@ -102,7 +102,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     /**
      * Marks the unit as owned by a {@code @Branch} method, whose advice ends it.
      */
-    void advise() {
+    void markAdvised() {
         advised = true;
     }
 
@@ -116,7 +116,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     /** Records that the Spring transaction has ended, and whether it committed. */
     void complete(boolean committed) {
         completed = true;
-        completedWell = committed;
+        locallyCommitted = committed;
     }
 
     /** Returns whether the Spring transaction has ended. */
@@ -126,13 +126,13 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Undoes the work of a failed attempt, and returns whether the branch can take another one. */
     boolean undo() {
-        undone = !completedWell && access.undoAttempt();
+        undone = !locallyCommitted && access.undoAttempt();
         return undone;
     }
 
     /** Returns whether the Spring transaction has completed successfully, so that its work may commit. */
-    boolean isCompletedWell() {
-        return completedWell;
+    boolean isLocallyCommitted() {
+        return locallyCommitted;
     }
 
     /** Records the exception that the unit's method threw. */
@@ -141,8 +141,8 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Keeps callbacks until the outcome is known. */
-    void keep(List<TransactionSynchronization> callbacks) {
-        kept.addAll(callbacks);
+    void addCallbacks(List<TransactionSynchronization> synchronizations) {
+        callbacks.addAll(synchronizations);
     }
 
     /**
@@ -152,24 +152,26 @@ final class UnitOfWork implements LiveBranch.Unit {
      */
     boolean end() {
         access.end();
-        boolean whole = (completedWell || undone)
+        boolean intact = (locallyCommitted || undone)
                 && access.violation() == null
                 && (access.error() == null || resource.isIntact());
-        return whole ? branch.end(null, undone ? List.of() : handOver()) : branch.end(trouble(), List.of());
+        return intact
+                ? branch.end(null, undone ? List.of() : drainCallbacks())
+                : branch.end(failureReason(), List.of());
     }
 
-    private String trouble() {
-        String violation = completedWell ? access.violation() : null;
-        String seen = violation != null ? violation : failure != null ? failure : access.error();
-        String words = seen != null ? seen : "the local Spring transaction was rolled back";
-        return words.length() > TROUBLE_LIMIT ? words.substring(0, TROUBLE_LIMIT) + "..." : words;
+    private String failureReason() {
+        String violation = locallyCommitted ? access.violation() : null;
+        String cause = violation != null ? violation : failure != null ? failure : access.error();
+        String reason = cause != null ? cause : "the local Spring transaction was rolled back";
+        return reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "..." : reason;
     }
 
     /** Removes and returns the retained callbacks, so that each runs only once. */
-    List<TransactionSynchronization> handOver() {
-        List<TransactionSynchronization> callbacks = List.copyOf(kept);
-        kept.clear();
-        return callbacks;
+    List<TransactionSynchronization> drainCallbacks() {
+        List<TransactionSynchronization> synchronizations = List.copyOf(callbacks);
+        callbacks.clear();
+        return synchronizations;
     }
 
     @Override

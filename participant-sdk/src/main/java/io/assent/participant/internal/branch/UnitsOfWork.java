@@ -21,25 +21,25 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class UnitsOfWork {
 
     /** The state of a thread that may work in a transaction's branch. */
-    private static final class Place {
+    private static final class ThreadScope {
         private final TransactionContext context;
         private final boolean implicit;
-        private final BooleanSupplier answered;
+        private final BooleanSupplier responseCommitted;
         private final List<BranchRead> reads = new ArrayList<>();
         private @Nullable UnitOfWork unit;
 
         /** The isolation level of the {@code @Transactional} method that is being called. */
         private Isolation isolation = Isolation.DEFAULT;
 
-        Place(TransactionContext context, boolean implicit, BooleanSupplier answered) {
+        ThreadScope(TransactionContext context, boolean implicit, BooleanSupplier responseCommitted) {
             this.context = context;
             this.implicit = implicit;
-            this.answered = answered;
+            this.responseCommitted = responseCommitted;
         }
     }
 
     // Thread-bound, like Spring's own transaction.
-    private static final ThreadLocal<@Nullable Place> PLACES = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable ThreadScope> THREAD_SCOPE = new ThreadLocal<>();
 
     /**
      * Marks work that the application has declared independent of the transaction's outcome.
@@ -47,10 +47,10 @@ public final class UnitsOfWork {
      * @param context the transaction in which the work runs
      * @param unit the unit that had already begun, if any. The work of a later unit is part of the branch again
      */
-    private record Apart(
+    private record IndependentScope(
             TransactionContext context, @Nullable UnitOfWork unit) {}
 
-    private static final ThreadLocal<@Nullable Apart> APART = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable IndependentScope> INDEPENDENT_SCOPE = new ThreadLocal<>();
 
     private final Supplier<Optional<BranchWork>> branchWork;
 
@@ -71,11 +71,11 @@ public final class UnitsOfWork {
     /**
      * Allows {@code @Branch} methods on this thread to work in the branch of a received transaction.
      *
-     * @param answered reports whether the response is already being sent, and so can no longer name a branch
+     * @param responseCommitted reports whether the response is already being sent, and so can no longer name a branch
      * @throws IllegalTransactionStateException if a unit of another transaction has begun on this thread
      */
-    public Scope enterRequest(TransactionContext context, BooleanSupplier answered) {
-        return enter(new Place(context, false, answered));
+    public Scope enterRequest(TransactionContext context, BooleanSupplier responseCommitted) {
+        return enter(new ThreadScope(context, false, responseCommitted));
     }
 
     /**
@@ -84,26 +84,26 @@ public final class UnitsOfWork {
      * @throws IllegalTransactionStateException if a unit of another transaction has begun on this thread
      */
     public Scope enterMethod(TransactionContext context) {
-        Place before = PLACES.get();
+        ThreadScope before = THREAD_SCOPE.get();
         boolean same = before != null && before.context == context;
-        return enter(new Place(context, true, same ? before.answered : () -> false));
+        return enter(new ThreadScope(context, true, same ? before.responseCommitted : () -> false));
     }
 
-    private Scope enter(Place place) {
-        Place before = PLACES.get();
+    private Scope enter(ThreadScope scope) {
+        ThreadScope before = THREAD_SCOPE.get();
         if (before != null && before.unit != null) {
-            if (before.context != place.context) {
+            if (before.context != scope.context) {
                 throw new IllegalTransactionStateException(
                         "A distributed transaction cannot begin inside a local transaction of another distributed"
                                 + " transaction, because its changes would become part of that one");
             }
             return () -> {}; // The running unit already covers all of the work.
         }
-        PLACES.set(place);
+        THREAD_SCOPE.set(scope);
         return () -> {
             try {
                 endCompletedUnit();
-                List.copyOf(place.reads).forEach(BranchRead::close);
+                List.copyOf(scope.reads).forEach(BranchRead::close);
             } finally {
                 restore(before);
             }
@@ -119,7 +119,7 @@ public final class UnitsOfWork {
 
     /** Returns the access of the unit to which work on this thread belongs now. */
     public Optional<BranchAccess> activeAccess() {
-        return isSetApart() ? Optional.empty() : active().map(UnitOfWork::access);
+        return isInIndependentScope() ? Optional.empty() : active().map(UnitOfWork::access);
     }
 
     /**
@@ -128,21 +128,24 @@ public final class UnitsOfWork {
      * @throws io.assent.participant.BranchRefusedException if there is such work and this instance cannot read it
      */
     public Optional<BranchRead> beginRead() {
-        Place place = PLACES.get();
-        if (place == null || place.unit != null || place.context != TransactionContext.current() || isSetApart()) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        if (scope == null
+                || scope.unit != null
+                || scope.context != TransactionContext.current()
+                || isInIndependentScope()) {
             return Optional.empty();
         }
         BranchWork work = branchWork().orElse(null);
-        BranchRead read = work == null ? null : work.beginRead(place.context).orElse(null);
+        BranchRead read = work == null ? null : work.beginRead(scope.context).orElse(null);
         if (work == null || read == null) {
             return Optional.empty();
         }
-        place.reads.add(read);
-        place.context.workBegan(work.participant());
+        scope.reads.add(read);
+        scope.context.workBegan(work.participant());
         read.onClose(() -> {
-            place.reads.remove(read);
-            if (place.reads.isEmpty() && place.unit == null) {
-                place.context.workEnded(work.participant());
+            scope.reads.remove(read);
+            if (scope.reads.isEmpty() && scope.unit == null) {
+                scope.context.workEnded(work.participant());
             }
         });
         return Optional.of(read);
@@ -150,50 +153,51 @@ public final class UnitsOfWork {
 
     /** Returns whether this thread holds a lease for reading. */
     boolean isReading() {
-        Place place = PLACES.get();
-        return place != null && !place.reads.isEmpty();
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null && !scope.reads.isEmpty();
     }
 
     /** Makes units that begin within the scope open their branch with this isolation level. */
     Scope requestIsolation(Isolation isolation) {
-        Place place = PLACES.get();
-        if (place == null) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        if (scope == null) {
             return () -> {};
         }
-        Isolation before = place.isolation;
-        place.isolation = isolation;
-        return () -> place.isolation = before;
+        Isolation before = scope.isolation;
+        scope.isolation = isolation;
+        return () -> scope.isolation = before;
     }
 
     /** Returns the level given to {@link #requestIsolation}. */
     Isolation requestedIsolation() {
-        Place place = PLACES.get();
-        return place == null ? Isolation.DEFAULT : place.isolation;
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope == null ? Isolation.DEFAULT : scope.isolation;
     }
 
     /** Returns whether this thread does work that is meant to be independent of its distributed transaction. */
     public boolean isIndependent() {
-        return isSetApart() || current().filter(UnitOfWork::isSuspended).isPresent();
+        return isInIndependentScope()
+                || current().filter(UnitOfWork::isSuspended).isPresent();
     }
 
     /** Returns whether this thread is in a {@code @DistributedTransactional} method, outside any local transaction. */
     boolean isBetweenUnits() {
         TransactionContext context = TransactionContext.current();
-        return context != null && isImplicit(context) && current().isEmpty() && !isSetApart();
+        return context != null && isImplicit(context) && current().isEmpty() && !isInIndependentScope();
     }
 
-    private void restore(@Nullable Place before) {
+    private void restore(@Nullable ThreadScope before) {
         if (before == null) {
-            PLACES.remove();
+            THREAD_SCOPE.remove();
         } else {
-            PLACES.set(before);
+            THREAD_SCOPE.set(before);
         }
     }
 
     /** Returns the unit that has begun on this thread, even if it is suspended. */
     Optional<UnitOfWork> current() {
-        Place place = PLACES.get();
-        return place == null ? Optional.empty() : Optional.ofNullable(place.unit);
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope == null ? Optional.empty() : Optional.ofNullable(scope.unit);
     }
 
     /** Returns this thread's unit, unless it is suspended. */
@@ -202,74 +206,74 @@ public final class UnitsOfWork {
     }
 
     /** Marks this thread's work as independent of the transaction's outcome until the scope is closed. */
-    Scope setApart() {
+    Scope enterIndependentScope() {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
             return () -> {};
         }
-        Apart before = APART.get();
-        APART.set(new Apart(context, current().orElse(null)));
+        IndependentScope before = INDEPENDENT_SCOPE.get();
+        INDEPENDENT_SCOPE.set(new IndependentScope(context, current().orElse(null)));
         return () -> {
             if (before == null) {
-                APART.remove();
+                INDEPENDENT_SCOPE.remove();
             } else {
-                APART.set(before);
+                INDEPENDENT_SCOPE.set(before);
             }
         };
     }
 
-    /** Returns whether {@link #setApart} applies to this thread's current work. */
-    boolean isSetApart() {
-        Apart apart = APART.get();
-        return apart != null
-                && apart.context == TransactionContext.current()
-                && apart.unit == current().orElse(null);
+    /** Returns whether {@link #enterIndependentScope} applies to this thread's current work. */
+    boolean isInIndependentScope() {
+        IndependentScope independent = INDEPENDENT_SCOPE.get();
+        return independent != null
+                && independent.context == TransactionContext.current()
+                && independent.unit == current().orElse(null);
     }
 
     /** Returns whether this thread's changes outside a unit may commit regardless of the outcome. */
-    public boolean mayCommitAlone() {
+    public boolean mayCommitIndependently() {
         // BranchListener saw this transaction begin, and allows read-write transactions only if they are independent.
-        boolean meant = TransactionSynchronizationManager.isActualTransactionActive()
+        boolean intended = TransactionSynchronizationManager.isActualTransactionActive()
                 ? !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
                 : current().isPresent();
-        return isSetApart() || active().isEmpty() && meant || BeanCreation.isUnderWay();
+        return isInIndependentScope() || active().isEmpty() && intended || BeanCreation.isInProgress();
     }
 
     /** Returns whether this thread may work in the transaction's branch. */
     boolean mayWork(TransactionContext context) {
-        Place place = PLACES.get();
-        return place != null && place.context == context;
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null && scope.context == context;
     }
 
     /** Returns whether every Spring transaction on this thread becomes a unit in the transaction's branch. */
     boolean isImplicit(TransactionContext context) {
-        Place place = PLACES.get();
-        return place != null && place.context == context && place.implicit;
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null && scope.context == context && scope.implicit;
     }
 
     /** Returns whether the response to this thread's request is already being sent. */
-    boolean isAnswered() {
-        Place place = PLACES.get();
-        return place != null && place.answered.getAsBoolean();
+    boolean isResponseCommitted() {
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null && scope.responseCommitted.getAsBoolean();
     }
 
     /** Binds a unit that has begun to this thread. */
     void begun(UnitOfWork unit) {
-        Place place = PLACES.get();
-        if (place == null || place.context != unit.context() || place.unit != null) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        if (scope == null || scope.context != unit.context() || scope.unit != null) {
             throw new IllegalStateException(
                     "A unit of work of " + unit.context().idIfBegun() + " cannot begin on this thread");
         }
-        place.unit = unit;
+        scope.unit = unit;
     }
 
     /** Unbinds a unit that has ended from this thread. */
     void ended(UnitOfWork unit) {
-        Place place = PLACES.get();
-        if (place == null || place.unit != unit) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        if (scope == null || scope.unit != unit) {
             throw new IllegalStateException(
                     "A unit of work of " + unit.context().idIfBegun() + " is not running on this thread");
         }
-        place.unit = null;
+        scope.unit = null;
     }
 }

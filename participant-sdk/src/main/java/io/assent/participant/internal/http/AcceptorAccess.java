@@ -1,6 +1,6 @@
 package io.assent.participant.internal.http;
 
-import io.assent.participant.internal.http.AcceptorClient.Addressees;
+import io.assent.participant.internal.http.AcceptorClient.Recipients;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcceptorAccess {
 
-    private static final String VOTES = "/v1/acceptor/votes";
+    private static final String VOTES_PATH = "/v1/acceptor/votes";
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[::1]");
 
-    private final Addressees addressees;
+    private final Recipients recipients;
     private final Supplier<List<URI>> coordinators;
 
     /**
@@ -26,16 +26,16 @@ final class AcceptorAccess {
      *
      * @param coordinators supplies the base URLs of the known coordinators
      */
-    AcceptorAccess(Addressees addressees, Supplier<List<URI>> coordinators) {
-        this.addressees = addressees;
+    AcceptorAccess(Recipients recipients, Supplier<List<URI>> coordinators) {
+        this.recipients = recipients;
         this.coordinators = coordinators;
     }
 
     /** Returns the vote URL of the acceptor at the given base URL, or empty if it must not be called. */
-    Optional<URI> votes(String base) {
+    Optional<URI> votesUrl(String base) {
         URI uri;
         try {
-            uri = new URI(base.replaceAll("/+$", "") + VOTES);
+            uri = new URI(base.replaceAll("/+$", "") + VOTES_PATH);
         } catch (URISyntaxException e) {
             return Optional.empty();
         }
@@ -45,11 +45,11 @@ final class AcceptorAccess {
                 && uri.getRawUserInfo() == null
                 && uri.getRawQuery() == null
                 && uri.getRawFragment() == null;
-        return http && plain && (isAddressee(uri) || isCoordinator(uri)) ? Optional.of(uri) : Optional.empty();
+        return http && plain && (isAllowedRecipient(uri) || isCoordinator(uri)) ? Optional.of(uri) : Optional.empty();
     }
 
-    private boolean isAddressee(URI uri) {
-        return switch (addressees) {
+    private boolean isAllowedRecipient(URI uri) {
+        return switch (recipients) {
             case ALL -> true;
             case COORDINATORS_AND_THIS_MACHINE ->
                 LOOPBACK.matcher(lower(uri.getHost())).matches();

@@ -40,48 +40,48 @@ import tools.jackson.core.JacksonException;
 public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
     /** The maximum number of votes in flight. Further votes are left for the leader to relay. */
-    static final int MOST_VOTES = 512;
+    static final int MAX_PENDING_VOTES = 512;
 
-    static final int MOST_IN_REQUEST = 256;
+    static final int MAX_VOTES_PER_REQUEST = 256;
 
-    private static final int MOST_BYTES_IN_REQUEST = 400 * 1024;
+    private static final int MAX_BYTES_PER_REQUEST = 400 * 1024;
 
     /** The limit of concurrent requests per acceptor, the same as a coordinator's limit per participant. */
-    private static final int REQUESTS_AT_ONCE = 4;
+    private static final int MAX_CONCURRENT_REQUESTS = 4;
 
-    private static final Duration PAUSE_OF_WORDS = Duration.ofSeconds(5);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorClient.class);
 
     private final AcceptorAccess access;
     private final ClientSecurity security;
-    private final WirePost post;
+    private final JsonPoster post;
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("assent-vote-", 0).factory());
 
-    private volatile Deadline nextWord = Deadline.in(Duration.ZERO);
+    private volatile Deadline nextLog = Deadline.in(Duration.ZERO);
 
     // The monitor guards these fields and the mutable state of votes and queues. Nothing blocks while holding it.
     private final Map<AcceptorList.Entry, VoteQueue> queues = new HashMap<>();
-    private int onTheirWay;
+    private int pendingVotes;
     private boolean closed;
 
     /**
      * Creates a client with its own connections.
      *
-     * @param addressees which of the acceptors in a PREPARE may receive votes, and with them the secret
+     * @param recipients which of the acceptors in a PREPARE may receive votes, and with them the secret
      * @param coordinators supplies the base URLs of the known coordinators
-     * @param patience the timeout for an acceptor, after which the vote goes to the remaining ones
+     * @param timeout the timeout for an acceptor, after which the vote goes to the remaining ones
      */
     public AcceptorClient(
-            ClientSecurity security, Addressees addressees, Supplier<List<URI>> coordinators, Duration patience) {
-        this.access = new AcceptorAccess(addressees, coordinators);
+            ClientSecurity security, Recipients recipients, Supplier<List<URI>> coordinators, Duration timeout) {
+        this.access = new AcceptorAccess(recipients, coordinators);
         this.security = security;
-        this.post = new WirePost(security.tls(), patience, patience);
+        this.post = new JsonPoster(security.tls(), timeout, timeout);
     }
 
     /** Selects which acceptor URLs in a PREPARE may be called. */
-    public enum Addressees {
+    public enum Recipients {
         /** Any URL, because a secret proves that the PREPARE came from a coordinator. */
         ALL,
         /** Known coordinators and loopback addresses. */
@@ -91,22 +91,22 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     }
 
     /** A vote in flight. */
-    private static final class CastVote {
+    private static final class PendingVote {
 
         private final VotesForm.Item form;
         private final int size;
 
         /** The fallback acceptors, which receive the vote only if another one does not accept it. */
-        private List<Target> others;
+        private List<Target> fallbacks;
 
         /** The number of acceptors whose response is outstanding. */
-        private int awaited;
+        private int pendingResponses;
 
-        CastVote(VotesForm.Item form, List<Target> others) {
+        PendingVote(VotesForm.Item form, List<Target> fallbacks) {
             this.form = form;
-            this.others = others;
+            this.fallbacks = fallbacks;
             this.size = Objects.requireNonNullElse(form.participants(), List.<ParticipantAddress>of()).stream()
-                    .mapToInt(CastVote::size)
+                    .mapToInt(PendingVote::size)
                     .sum();
         }
 
@@ -116,13 +116,13 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                     + "{'participant':'','endpoint':''},".length();
         }
 
-        Name name() {
-            return new Name(form.transaction(), form.branch());
+        VoteKey key() {
+            return new VoteKey(form.transaction(), form.branch());
         }
     }
 
     /** Identifies a vote in a response. */
-    private record Name(
+    private record VoteKey(
             @Nullable String transaction, @Nullable String branch) {}
 
     /** An acceptor and its vote URL. */
@@ -130,7 +130,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
     /** The votes for one acceptor. The queue exists only while votes are waiting or in flight. */
     private static final class VoteQueue {
-        private final Deque<CastVote> waiting = new ArrayDeque<>();
+        private final Deque<PendingVote> waiting = new ArrayDeque<>();
         private int requests;
     }
 
@@ -141,12 +141,12 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         if (targets.size() < needed || !canBeRegistered(prepare)) {
             return false;
         }
-        CastVote vote = new CastVote(form(prepare), targets.subList(needed, targets.size()));
+        PendingVote vote = new PendingVote(form(prepare), targets.subList(needed, targets.size()));
         synchronized (this) {
-            if (closed || onTheirWay >= MOST_VOTES) {
+            if (closed || pendingVotes >= MAX_PENDING_VOTES) {
                 return false;
             }
-            onTheirWay++;
+            pendingVotes++;
             targets.subList(0, needed).forEach(target -> enqueue(vote, target));
             return true;
         }
@@ -160,7 +160,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private List<Target> targets(List<AcceptorList.Entry> acceptors) {
         List<Target> targets = new ArrayList<>();
         for (AcceptorList.Entry acceptor : acceptors.stream().distinct().toList()) {
-            access.votes(acceptor.url()).ifPresent(votes -> targets.add(new Target(acceptor, votes)));
+            access.votesUrl(acceptor.url()).ifPresent(votes -> targets.add(new Target(acceptor, votes)));
         }
         return targets;
     }
@@ -175,22 +175,22 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                         .toList());
     }
 
-    private void enqueue(CastVote vote, Target target) {
+    private void enqueue(PendingVote vote, Target target) {
         if (closed) {
             return;
         }
-        vote.awaited++;
+        vote.pendingResponses++;
         VoteQueue queue = queues.computeIfAbsent(target.acceptor(), unused -> new VoteQueue());
         queue.waiting.add(vote);
-        if (queue.requests < REQUESTS_AT_ONCE) {
+        if (queue.requests < MAX_CONCURRENT_REQUESTS) {
             queue.requests++;
-            threads.execute(() -> serve(target, queue));
+            threads.execute(() -> drain(target, queue));
         }
     }
 
-    private void serve(Target target, VoteQueue queue) {
-        for (List<CastVote> batch = next(target, queue); !batch.isEmpty(); batch = next(target, queue)) {
-            answered(
+    private void drain(Target target, VoteQueue queue) {
+        for (List<PendingVote> batch = nextBatch(target, queue); !batch.isEmpty(); batch = nextBatch(target, queue)) {
+            onResponse(
                     queue,
                     batch,
                     send(target, batch.stream().map(vote -> vote.form).toList()));
@@ -204,11 +204,11 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         try {
             return Optional.of(post.send(target.votes(), security.headers(), form, VotesAnswerForm.class));
         } catch (IOException | JacksonException e) {
-            boolean speak = nextWord.isOver(); // Log an unavailable acceptor periodically rather than for every vote.
-            if (speak) {
-                nextWord = Deadline.in(PAUSE_OF_WORDS);
+            boolean logDue = nextLog.isOver(); // Log an unavailable acceptor periodically rather than for every vote.
+            if (logDue) {
+                nextLog = Deadline.in(LOG_INTERVAL);
             }
-            LOG.atLevel(speak ? Level.INFO : Level.DEBUG)
+            LOG.atLevel(logDue ? Level.INFO : Level.DEBUG)
                     .log(
                             "An acceptor is unavailable. Its votes are sent to the other acceptors:"
                                     + " acceptor={} url={}: {}",
@@ -223,13 +223,13 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     }
 
     /** Takes the votes for the next request. If none is queued, releases this thread's request slot. */
-    private synchronized List<CastVote> next(Target target, VoteQueue queue) {
-        List<CastVote> batch = new ArrayList<>();
+    private synchronized List<PendingVote> nextBatch(Target target, VoteQueue queue) {
+        List<PendingVote> batch = new ArrayList<>();
         int bytes = 0;
-        for (CastVote vote = queue.waiting.peek();
+        for (PendingVote vote = queue.waiting.peek();
                 vote != null
-                        && batch.size() < MOST_IN_REQUEST
-                        && (batch.isEmpty() || bytes + vote.size <= MOST_BYTES_IN_REQUEST);
+                        && batch.size() < MAX_VOTES_PER_REQUEST
+                        && (batch.isEmpty() || bytes + vote.size <= MAX_BYTES_PER_REQUEST);
                 vote = queue.waiting.peek()) {
             bytes += vote.size;
             batch.add(queue.waiting.remove());
@@ -244,31 +244,31 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
      * Processes the result of a request. If the acceptor did not respond, the votes still queued for it fail over
      * immediately instead of waiting for their own timeout.
      */
-    private void answered(VoteQueue queue, List<CastVote> batch, Optional<VotesAnswerForm> answer) {
-        Set<Name> accepted = answer.map(AcceptorClient::accepted).orElse(Set.of());
+    private void onResponse(VoteQueue queue, List<PendingVote> batch, Optional<VotesAnswerForm> response) {
+        Set<VoteKey> accepted = response.map(AcceptorClient::accepted).orElse(Set.of());
         synchronized (this) {
-            List<CastVote> over = new ArrayList<>(batch);
-            if (answer.isEmpty()) {
-                over.addAll(queue.waiting);
+            List<PendingVote> finished = new ArrayList<>(batch);
+            if (response.isEmpty()) {
+                finished.addAll(queue.waiting);
                 queue.waiting.clear();
             }
-            for (CastVote vote : over) {
-                if (!accepted.contains(vote.name())) {
-                    List<Target> others = vote.others;
-                    vote.others = List.of();
-                    others.forEach(other -> enqueue(vote, other));
+            for (PendingVote vote : finished) {
+                if (!accepted.contains(vote.key())) {
+                    List<Target> fallbacks = vote.fallbacks;
+                    vote.fallbacks = List.of();
+                    fallbacks.forEach(other -> enqueue(vote, other));
                 }
-                if (--vote.awaited == 0) {
-                    onTheirWay--;
+                if (--vote.pendingResponses == 0) {
+                    pendingVotes--;
                 }
             }
         }
     }
 
-    private static Set<Name> accepted(VotesAnswerForm answer) {
-        return Objects.requireNonNullElse(answer.replies(), List.<VotesAnswerForm.Item>of()).stream()
+    private static Set<VoteKey> accepted(VotesAnswerForm response) {
+        return Objects.requireNonNullElse(response.replies(), List.<VotesAnswerForm.Item>of()).stream()
                 .filter(item -> Boolean.TRUE.equals(item.accepted()))
-                .map(item -> new Name(item.transaction(), item.branch()))
+                .map(item -> new VoteKey(item.transaction(), item.branch()))
                 .collect(Collectors.toSet());
     }
 

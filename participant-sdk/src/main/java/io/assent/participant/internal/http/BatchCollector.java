@@ -24,12 +24,12 @@ import java.util.concurrent.locks.ReentrantLock;
 final class BatchCollector {
 
     /** Up to this many concurrent requests are sent individually. */
-    private static final int FEW = 4;
+    private static final int BATCHING_THRESHOLD = 4;
 
     /** The maximum batch size that a coordinator accepts. */
-    private static final int MOST = 256;
+    private static final int MAX_BATCH_SIZE = 256;
 
-    private static final long LONGEST_LINGER_NANOS = Duration.ofMillis(10).toNanos();
+    private static final long MAX_LINGER_NANOS = Duration.ofMillis(10).toNanos();
 
     private final AtomicInteger callers = new AtomicInteger();
 
@@ -38,19 +38,19 @@ final class BatchCollector {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition filled = lock.newCondition();
-    private final Queue<Waiting> endings = new ArrayDeque<>();
-    private final Queue<Waiting> begins = new ArrayDeque<>();
+    private final Queue<PendingRequest> completions = new ArrayDeque<>();
+    private final Queue<PendingRequest> begins = new ArrayDeque<>();
     private boolean sending;
 
     /** Accessed only by the sender. */
     private long lingerNanos;
 
     /** A request that awaits its response. An empty response means that it must be resent individually. */
-    record Waiting(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> answer) {}
+    record PendingRequest(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> response) {}
 
     /** Counts a caller until it {@linkplain #leave leaves}, and returns whether there are enough for batching. */
     boolean enter() {
-        return peak.accumulateAndGet(callers.incrementAndGet(), Math::max) > FEW;
+        return peak.accumulateAndGet(callers.incrementAndGet(), Math::max) > BATCHING_THRESHOLD;
     }
 
     void leave() {
@@ -58,10 +58,10 @@ final class BatchCollector {
     }
 
     /** Queues a request. Returns true if no sender is running, in which case the caller must start one. */
-    boolean add(Waiting waiting) {
+    boolean add(PendingRequest request) {
         lock.lock();
         try {
-            queueOf(waiting).add(waiting);
+            queueOf(request).add(request);
             if (isFilled()) {
                 filled.signal();
             }
@@ -74,10 +74,10 @@ final class BatchCollector {
     }
 
     /** Removes the request of a caller that has given up, unless it has already been sent. */
-    void withdraw(Waiting waiting) {
+    void withdraw(PendingRequest request) {
         lock.lock();
         try {
-            queueOf(waiting).remove(waiting);
+            queueOf(request).remove(request);
         } finally {
             lock.unlock();
         }
@@ -87,27 +87,27 @@ final class BatchCollector {
      * Returns the next batch, with commits and aborts first because they hold locks. The sender must stop after an
      * empty batch.
      */
-    List<Waiting> next() {
+    List<PendingRequest> next() {
         lock.lock();
         try {
             linger();
-            List<Waiting> together = new ArrayList<>();
-            while (together.size() < MOST && size() > 0) {
-                together.add(endings.isEmpty() ? begins.remove() : endings.remove());
+            List<PendingRequest> batch = new ArrayList<>();
+            while (batch.size() < MAX_BATCH_SIZE && size() > 0) {
+                batch.add(completions.isEmpty() ? begins.remove() : completions.remove());
             }
-            sending = !together.isEmpty();
+            sending = !batch.isEmpty();
             if (sending) {
                 peak.set(callers.get());
             }
-            return together;
+            return batch;
         } finally {
             lock.unlock();
         }
     }
 
     /** Records how long a batch took to reach the coordinator. */
-    void arrivedAfter(long nanos) {
-        lingerNanos += (Math.min(nanos, LONGEST_LINGER_NANOS) - lingerNanos) / 8;
+    void recordLatency(long nanos) {
+        lingerNanos += (Math.min(nanos, MAX_LINGER_NANOS) - lingerNanos) / 8;
     }
 
     private void linger() {
@@ -122,14 +122,14 @@ final class BatchCollector {
     }
 
     private boolean isFilled() {
-        return size() >= Math.min(MOST, peak.get() / 2);
+        return size() >= Math.min(MAX_BATCH_SIZE, peak.get() / 2);
     }
 
     private int size() {
-        return endings.size() + begins.size();
+        return completions.size() + begins.size();
     }
 
-    private Queue<Waiting> queueOf(Waiting waiting) {
-        return waiting.item().begin() == null ? endings : begins;
+    private Queue<PendingRequest> queueOf(PendingRequest request) {
+        return request.item().begin() == null ? completions : begins;
     }
 }

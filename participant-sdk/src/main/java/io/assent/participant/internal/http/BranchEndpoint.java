@@ -44,40 +44,41 @@ public final class BranchEndpoint extends HttpServlet {
         EndpointAccess.Sender sender = access.identify(request);
         if (sender == EndpointAccess.Sender.UNKNOWN) {
             response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
-            refuse(request, response, ProblemType.UNAUTHENTICATED, access.requirement());
+            reject(request, response, ProblemType.UNAUTHENTICATED, access.requirement());
             return;
         }
         if (!permits.tryAcquire()) {
-            refuse(request, response, ProblemType.NOT_READY, "Too many concurrent requests. Retry later.");
+            reject(request, response, ProblemType.NOT_READY, "Too many concurrent requests. Retry later.");
             return;
         }
         try {
-            answer(request, response, sender == EndpointAccess.Sender.COORDINATOR);
+            process(request, response, sender == EndpointAccess.Sender.COORDINATOR);
         } finally {
             permits.release();
         }
     }
 
-    private void answer(HttpServletRequest request, HttpServletResponse response, boolean coordinator)
+    private void process(HttpServletRequest request, HttpServletResponse response, boolean coordinator)
             throws IOException {
         byte[] body = request.getInputStream().readNBytes(MAX_BYTES + 1);
         if (body.length > MAX_BYTES) {
-            refuse(request, response, ProblemType.TOO_LARGE, "The request body exceeds " + MAX_BYTES + " bytes.");
+            reject(request, response, ProblemType.TOO_LARGE, "The request body exceeds " + MAX_BYTES + " bytes.");
             return;
         }
         MessageBatch batch = read(body);
         if (batch == null || batch.messages() == null) {
-            refuse(request, response, ProblemType.INVALID_REQUEST, "Send a JSON object with the field \"messages\"");
+            reject(request, response, ProblemType.INVALID_REQUEST, "Send a JSON object with the field \"messages\"");
             return;
         }
         if (batch.messages().size() > MAX_MESSAGES) {
-            refuse(request, response, ProblemType.TOO_LARGE, "The request exceeds " + MAX_MESSAGES + " messages.");
+            reject(request, response, ProblemType.TOO_LARGE, "The request exceeds " + MAX_MESSAGES + " messages.");
             return;
         }
         boolean movesHorizons = batch.horizons() != null && !batch.horizons().isEmpty();
         if (movesHorizons && !coordinator
-                || !batch.messages().stream().allMatch(form -> form.from() == null ? coordinator : mayAsk(form))) {
-            refuse(
+                || !batch.messages().stream()
+                        .allMatch(form -> form.from() == null ? coordinator : isAllowedInquiry(form))) {
+            reject(
                     request,
                     response,
                     ProblemType.FORBIDDEN,
@@ -85,17 +86,17 @@ public final class BranchEndpoint extends HttpServlet {
                             + " assent.participant.peers=true. No message was processed.");
             return;
         }
-        byte[] answer = WireJson.MAPPER.writeValueAsBytes(messages.answer(batch));
+        byte[] replies = WireJson.MAPPER.writeValueAsBytes(messages.answer(batch));
         response.setContentType(MediaType.APPLICATION_JSON_VALUE);
-        response.setContentLength(answer.length);
-        response.getOutputStream().write(answer);
+        response.setContentLength(replies.length);
+        response.getOutputStream().write(replies);
     }
 
     /** Returns whether a peer's message is allowed. Checked first, as an inquiry may write a tombstone (rule T1). */
-    private boolean mayAsk(MessageForm form) {
+    private boolean isAllowedInquiry(MessageForm form) {
         return access.peers()
-                && form.toMessage(0).orElse(null) instanceof Message.Inquire question
-                && question.protocol().preCommits();
+                && form.toMessage(0).orElse(null) instanceof Message.Inquire inquiry
+                && inquiry.protocol().preCommits();
     }
 
     private @Nullable MessageBatch read(byte[] body) {
@@ -107,9 +108,9 @@ public final class BranchEndpoint extends HttpServlet {
         }
     }
 
-    private static void refuse(
+    private static void reject(
             HttpServletRequest request, HttpServletResponse response, ProblemType type, String detail)
             throws IOException {
-        new ProblemAnswer(type, detail, null).writeForRepetition(request, response);
+        new ProblemResponse(type, detail, null).writeWithRetryAfter(request, response);
     }
 }

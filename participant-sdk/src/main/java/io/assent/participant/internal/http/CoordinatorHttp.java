@@ -38,7 +38,7 @@ final class CoordinatorHttp {
     private static final JsonMapper JSON = mapper();
 
     /** The additional time allowed for the body of a response, beyond the request timeout. */
-    private static final Duration BODY = Duration.ofMillis(500);
+    private static final Duration BODY_GRACE_PERIOD = Duration.ofMillis(500);
 
     private final HttpClient plain;
     private final HttpClient secure;
@@ -78,17 +78,17 @@ final class CoordinatorHttp {
     }
 
     /** Returns a client that shares these connections but uses the given request timeout. */
-    CoordinatorHttp within(Duration requestTimeout) {
+    CoordinatorHttp withTimeout(Duration requestTimeout) {
         return new CoordinatorHttp(plain, secure, security, requestTimeout);
     }
 
     /**
      * Posts a JSON body asynchronously.
      *
-     * @param answer handles the response as it arrives
+     * @param response handles the response as it arrives
      */
-    <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> answer) {
-        return sendAsync(request(HttpMethod.POST, url, json), answer);
+    <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> response) {
+        return sendAsync(request(HttpMethod.POST, url, json), response);
     }
 
     private <T> CompletableFuture<HttpResponse<T>> sendAsync(HttpRequest request, HttpResponse.BodyHandler<T> body) {
@@ -144,7 +144,7 @@ final class CoordinatorHttp {
      * Sends a request once.
      *
      * @param body the object to send as JSON, or null
-     * @throws NoAnswerException if there is no response, or a retry may give a different one
+     * @throws NoResponseException if there is no response, or a retry may give a different one
      * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
@@ -171,9 +171,9 @@ final class CoordinatorHttp {
         try {
             // The client's own timeout covers only the headers. It distinguishes a connect failure from a late
             // response.
-            return reader.apply(await(exchange, requestTimeout.plus(BODY), url.toString()));
+            return reader.apply(await(exchange, requestTimeout.plus(BODY_GRACE_PERIOD), url.toString()));
         } catch (JacksonException e) {
-            throw new NoAnswerException(url + ": unreadable response", Duration.ZERO, e);
+            throw new NoResponseException(url + ": unreadable response", Duration.ZERO, e);
         } finally {
             if (!exchange.isDone()) {
                 exchange.cancel(true);
@@ -184,28 +184,28 @@ final class CoordinatorHttp {
     /**
      * Waits for the response from the given URL.
      *
-     * @throws NoAnswerException if the request fails or times out
+     * @throws NoResponseException if the request fails or times out
      */
-    static <T> T await(CompletableFuture<T> answer, Duration longest, String url) {
+    static <T> T await(CompletableFuture<T> response, Duration timeout, String url) {
         try {
-            return answer.get(longest.toNanos(), TimeUnit.NANOSECONDS);
+            return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw new NoAnswerException(url + ": the request timed out", Duration.ZERO, e);
+            throw new NoResponseException(url + ": the request timed out", Duration.ZERO, e);
         } catch (ExecutionException e) {
-            throw new NoAnswerException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
+            throw new NoResponseException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new NoAnswerException(url + ": the thread was interrupted", Duration.ZERO, e);
+            throw new NoResponseException(url + ": the thread was interrupted", Duration.ZERO, e);
         }
     }
 
     private static <T> Response<T> read(HttpMethod method, HttpResponse<byte[]> response, Class<T> type) {
         if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
-            throw refusal(method, response.uri(), problem(response), header(response, HttpHeaders.RETRY_AFTER));
+            throw toException(method, response.uri(), problem(response), header(response, HttpHeaders.RETRY_AFTER));
         }
         T body = body(response, type);
         if (body == null) {
-            throw new NoAnswerException(response.uri() + ": empty response", Duration.ZERO, null);
+            throw new NoResponseException(response.uri() + ": empty response", Duration.ZERO, null);
         }
         return new Response<>(body, url(header(response, Headers.LEADER)));
     }
@@ -223,17 +223,17 @@ final class CoordinatorHttp {
      *
      * @param retryAfter the response's retry delay in seconds, or null
      * @return a {@link CoordinatorRefusedException} if the rejection is permanent, otherwise a
-     *     {@link NoAnswerException}
+     *     {@link NoResponseException}
      */
-    static RuntimeException refusal(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
+    static RuntimeException toException(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
         ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
-        String words = url + ": status " + problem.status() + ", " + problem.detail();
+        String message = url + ": status " + problem.status() + ", " + problem.detail();
         if (type == ProblemType.OVERLOADED) {
-            return NoAnswerException.overloaded(words, duration(retryAfter));
+            return NoResponseException.overloaded(message, duration(retryAfter));
         }
         return type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError()
                 ? new CoordinatorRefusedException(method + " " + url.getPath(), problem.status(), problem)
-                : new NoAnswerException(words, duration(retryAfter), null);
+                : new NoResponseException(message, duration(retryAfter), null);
     }
 
     private static ProblemView problem(HttpResponse<byte[]> response) {

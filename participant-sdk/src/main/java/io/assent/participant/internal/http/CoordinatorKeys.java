@@ -51,7 +51,7 @@ public final class CoordinatorKeys {
     private final InstantSource clock;
     private final Map<String, Long> verifiedBound = new ConcurrentHashMap<>();
     private final Map<String, Long> verifiedUnbound = new ConcurrentHashMap<>();
-    private final ReentrantLock fetching = new ReentrantLock();
+    private final ReentrantLock fetchLock = new ReentrantLock();
     private volatile Map<String, Key> keys = Map.of();
     private volatile Deadline nextFetch = Deadline.in(Duration.ZERO);
     private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
@@ -87,18 +87,18 @@ public final class CoordinatorKeys {
      * @param bound the header with the signatures that are bound to an endpoint, or {@code null}
      * @param unbound the header with the unbound signatures, or {@code null}. It is used only without the other.
      */
-    boolean admit(@Nullable String bound, @Nullable String unbound) {
+    boolean verify(@Nullable String bound, @Nullable String unbound) {
         String header = bound == null ? unbound : bound;
         List<String> signatures = header == null
                 ? List.of()
                 : Stream.of(header.split(" ")).limit(MAX_SIGNATURES).toList();
         String cause = "it has no " + Headers.ENDPOINT_SIGNATURE + " header";
         for (String signature : signatures) {
-            String objection = objectionTo(signature, bound != null);
-            if (objection == null) {
+            String failure = checkSignature(signature, bound != null);
+            if (failure == null) {
                 return true;
             }
-            cause = objection;
+            cause = failure;
         }
         if (nextWarning.isOver()) {
             nextWarning = Deadline.in(LOG_INTERVAL);
@@ -107,7 +107,7 @@ public final class CoordinatorKeys {
         return false;
     }
 
-    private @Nullable String objectionTo(String text, boolean bound) {
+    private @Nullable String checkSignature(String text, boolean bound) {
         long now = clock.instant().getEpochSecond();
         if (bound && verifiedBound.getOrDefault(text, -1L) >= now) {
             return null;
@@ -124,18 +124,18 @@ public final class CoordinatorKeys {
         if (key == null) {
             return "no coordinator in assent.coordinators has the key " + signature.keyId();
         }
-        String objection = bound ? objectionToBound(signature, key) : objectionToUnbound(signature, key);
-        if (objection == null) {
+        String failure = bound ? checkBound(signature, key) : checkUnbound(signature, key);
+        if (failure == null) {
             Map<String, Long> verified = bound ? verifiedBound : verifiedUnbound;
             if (verified.size() >= MAX_CACHED_SIGNATURES) {
                 verified.clear();
             }
             verified.put(text, signature.until());
         }
-        return objection;
+        return failure;
     }
 
-    private @Nullable String objectionToBound(CoordinatorSignature signature, Key key) {
+    private @Nullable String checkBound(CoordinatorSignature signature, Key key) {
         List<String> own = endpoints();
         if (own.stream().noneMatch(endpoint -> signature.isValid(key.value(), participant, endpoint))) {
             return "its signature is not for " + participant + " at " + String.join(" or ", own) + ". If coordinators"
@@ -145,7 +145,7 @@ public final class CoordinatorKeys {
         return null;
     }
 
-    private @Nullable String objectionToUnbound(CoordinatorSignature signature, Key key) {
+    private @Nullable String checkUnbound(CoordinatorSignature signature, Key key) {
         if (key.binds().get()) {
             return "it lacks the " + Headers.ENDPOINT_SIGNATURE + " header that its signer sends. Either a proxy"
                     + " removed the header, or the signature was taken from a request to another endpoint";
@@ -160,14 +160,14 @@ public final class CoordinatorKeys {
         if (known != null) {
             return known;
         }
-        fetching.lock();
+        fetchLock.lock();
         try {
             if (!keys.containsKey(id) && nextFetch.isOver()) {
                 fetch();
                 nextFetch = Deadline.in(FETCH_INTERVAL);
             }
         } finally {
-            fetching.unlock();
+            fetchLock.unlock();
         }
         return keys.get(id);
     }

@@ -20,52 +20,52 @@ import org.springframework.util.backoff.ExponentialBackOff;
  */
 final class CoordinatorRetry<T> implements Retryable<T> {
 
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
     private static final Duration JITTER = Duration.ofMillis(25);
 
     private final Coordinators coordinators;
     private final int group;
-    private final Patience patience;
+    private final Limits limits;
     private final Function<URI, T> request;
     private Duration retryAfter = Duration.ZERO;
 
     /** The deadline that applies while no coordinator accepts connections, or null while one does. */
-    private @Nullable Deadline deserted;
+    private @Nullable Deadline unreachableDeadline;
 
     /**
      * The limits on retrying.
      *
      * @param until the overall deadline
-     * @param nobody how long to keep retrying while no coordinator accepts a connection
+     * @param unreachableTimeout how long to keep retrying while no coordinator accepts a connection
      */
-    record Patience(Deadline until, Duration nobody) {
+    record Limits(Deadline until, Duration unreachableTimeout) {
 
         /** Returns limits that retry until the deadline in all cases, for requests whose result is essential. */
-        static Patience until(Deadline until) {
-            return new Patience(until, until.left());
+        static Limits until(Deadline until) {
+            return new Limits(until, until.left());
         }
     }
 
-    private CoordinatorRetry(Coordinators coordinators, int group, Patience patience, Function<URI, T> request) {
+    private CoordinatorRetry(Coordinators coordinators, int group, Limits limits, Function<URI, T> request) {
         this.coordinators = coordinators;
         this.group = group;
-        this.patience = patience;
+        this.limits = limits;
         this.request = request;
     }
 
     /**
      * Executes the request at least once.
      *
-     * @param request sends the request to one coordinator. It throws {@link NoAnswerException} to be retried; any other
+     * @param request sends the request to one coordinator. It throws {@link NoResponseException} to be retried; any other
      *     exception is final
-     * @throws NoAnswerException the last failure, if no coordinator responded in time
+     * @throws NoResponseException the last failure, if no coordinator responded in time
      */
-    static <T> T ask(Coordinators coordinators, int group, Patience patience, Function<URI, T> request) {
-        CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, patience, request);
+    static <T> T call(Coordinators coordinators, int group, Limits limits, Function<URI, T> request) {
+        CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, limits, request);
         RetryPolicy policy = RetryPolicy.builder()
-                .includes(NoAnswerException.class)
-                .backOff(round.pauses())
+                .includes(NoResponseException.class)
+                .backOff(round.backOff())
                 .build();
         try {
             return new RetryTemplate(policy).execute(round);
@@ -73,77 +73,77 @@ final class CoordinatorRetry<T> implements Retryable<T> {
             if (e.getLastException() instanceof RuntimeException last) {
                 throw last;
             }
-            throw new NoAnswerException("the thread was interrupted", Duration.ZERO, e);
+            throw new NoResponseException("the thread was interrupted", Duration.ZERO, e);
         }
     }
 
     /** Runs one round, which tries each coordinator once without pausing. */
     @Override
     public T execute() {
-        Deadline ifNobody = Deadline.in(patience.nobody());
-        boolean somebody = false;
-        boolean working = false;
-        NoAnswerException last = null;
+        Deadline deadlineIfUnreachable = Deadline.in(limits.unreachableTimeout());
+        boolean anyReachable = false;
+        boolean pending = false;
+        NoResponseException last = null;
         for (URI coordinator : coordinators.inOrder(group)) {
-            if (last != null && patience.until().isOver()) {
+            if (last != null && limits.until().isOver()) {
                 break;
             }
             try {
-                T answer = request.apply(coordinator);
-                coordinators.haveAnswered();
-                return answer;
-            } catch (NoAnswerException e) {
+                T response = request.apply(coordinator);
+                coordinators.recordSuccess();
+                return response;
+            } catch (NoResponseException e) {
 
-                somebody |= !e.isNobodyThere();
-                working |= e.isWorking();
+                anyReachable |= !e.isUnreachable();
+                pending |= e.isPending();
                 last = e;
                 if (e.isOverloaded()) {
                     break; // The others would forward it to the same leader and add to its load.
                 }
-                coordinators.isSilent(group, coordinator);
+                coordinators.forgetLeader(group, coordinator);
             } catch (TransactionException e) {
-                coordinators.haveAnswered();
+                coordinators.recordSuccess();
                 throw e;
             }
         }
         if (last == null) {
             throw new IllegalStateException("The list of coordinators is empty");
         }
-        note(last, working);
-        if (somebody) {
-            deserted = null;
-        } else if (deserted == null) {
-            deserted = ifNobody;
+        recordContact(last, pending);
+        if (anyReachable) {
+            unreachableDeadline = null;
+        } else if (unreachableDeadline == null) {
+            unreachableDeadline = deadlineIfUnreachable;
         }
         retryAfter = last.retryAfter();
         throw last;
     }
 
     /** Records the result of a failed round. An interrupted round says nothing about the coordinators. */
-    private void note(NoAnswerException last, boolean working) {
-        if (working) {
-            coordinators.haveAnswered();
+    private void recordContact(NoResponseException last, boolean pending) {
+        if (pending) {
+            coordinators.recordSuccess();
         } else if (!Thread.currentThread().isInterrupted()) {
-            coordinators.areSilent(String.valueOf(last.getMessage()));
+            coordinators.recordFailure(String.valueOf(last.getMessage()));
         }
     }
 
-    private BackOff pauses() {
-        ExponentialBackOff growing = new ExponentialBackOff(FIRST_PAUSE.toMillis(), 2);
-        growing.setMaxInterval(LONGEST_PAUSE.toMillis());
-        growing.setJitter(JITTER.toMillis());
+    private BackOff backOff() {
+        ExponentialBackOff exponential = new ExponentialBackOff(INITIAL_BACKOFF.toMillis(), 2);
+        exponential.setMaxInterval(MAX_BACKOFF.toMillis());
+        exponential.setJitter(JITTER.toMillis());
         return () -> {
-            BackOffExecution pause = growing.start();
+            BackOffExecution execution = exponential.start();
             return () -> {
-                long millis = Math.max(pause.nextBackOff(), retryAfter.toMillis());
-                return isOver()
+                long millis = Math.max(execution.nextBackOff(), retryAfter.toMillis());
+                return isExhausted()
                         ? BackOffExecution.STOP
-                        : Math.min(millis, patience.until().left().toMillis() + 1);
+                        : Math.min(millis, limits.until().left().toMillis() + 1);
             };
         };
     }
 
-    private boolean isOver() {
-        return patience.until().isOver() || deserted != null && deserted.isOver();
+    private boolean isExhausted() {
+        return limits.until().isOver() || unreachableDeadline != null && unreachableDeadline.isOver();
     }
 }

@@ -25,14 +25,14 @@ final class Coordinators {
     /** The key of the leader that last began a transaction with an idempotency key. */
     static final int KEYED = -2;
 
-    private static final Duration REFRESH_PAUSE = Duration.ofSeconds(30);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
 
     private final List<URI> configured;
     private final Map<Integer, URI> leaders = new ConcurrentHashMap<>();
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger rotation = new AtomicInteger();
     private volatile Set<URI> published = Set.of();
     private volatile Deadline nextRefresh = Deadline.in(Duration.ZERO);
-    private volatile Contact contact = Contact.NONE;
+    private volatile ContactStatus contact = ContactStatus.NONE;
 
     Coordinators(List<URI> configured) {
         this.configured = configured.stream().map(Coordinators::base).distinct().toList();
@@ -61,7 +61,7 @@ final class Coordinators {
         if (leader != null) {
             order.add(leader);
         }
-        int first = Math.floorMod(turn.getAndIncrement(), configured.size());
+        int first = Math.floorMod(rotation.getAndIncrement(), configured.size());
         order.addAll(configured.subList(first, configured.size()));
         order.addAll(configured.subList(0, first));
         order.addAll(published);
@@ -69,7 +69,7 @@ final class Coordinators {
     }
 
     /** Records a group's leader if it is a known coordinator, and returns whether it is. */
-    boolean leads(int group, URI coordinator) {
+    boolean recordLeader(int group, URI coordinator) {
         URI base = base(coordinator);
         boolean known = configured.contains(base) || published.contains(base);
         if (known) {
@@ -79,39 +79,39 @@ final class Coordinators {
     }
 
     /** Records that a coordinator failed to respond for the group, so that it is no longer tried first as leader. */
-    void isSilent(int group, URI coordinator) {
+    void forgetLeader(int group, URI coordinator) {
         leaders.remove(group, base(coordinator));
     }
 
     /** Returns the availability observed across all requests. */
-    Contact contact() {
+    ContactStatus contact() {
         return contact;
     }
 
     /** Records that a coordinator has served a request or rejected it permanently. */
-    void haveAnswered() {
-        contact = Contact.answered();
+    void recordSuccess() {
+        contact = ContactStatus.succeeded();
     }
 
     /** Records that no coordinator could serve a request. */
-    void areSilent(String why) {
-        contact = contact.silent(why);
+    void recordFailure(String error) {
+        contact = contact.failed(error);
     }
 
     /** Replaces the discovered nodes with those that a coordinator has reported. */
-    void published(List<URI> nodes) {
+    void updatePublished(List<URI> nodes) {
         Set<URI> others =
                 new LinkedHashSet<>(nodes.stream().map(Coordinators::base).toList());
         configured.forEach(others::remove);
         published = Set.copyOf(others);
-        nextRefresh = Deadline.in(REFRESH_PAUSE);
+        nextRefresh = Deadline.in(REFRESH_INTERVAL);
     }
 
     /** Returns whether the node list is due for a refresh, and if so starts the next refresh interval. */
     boolean mayRefresh() {
         boolean due = nextRefresh.isOver();
         if (due) {
-            nextRefresh = Deadline.in(REFRESH_PAUSE);
+            nextRefresh = Deadline.in(REFRESH_INTERVAL);
         }
         return due;
     }

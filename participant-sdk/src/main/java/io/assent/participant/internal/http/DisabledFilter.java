@@ -21,6 +21,6 @@ public final class DisabledFilter extends OncePerRequestFilter {
             throws IOException {
         String detail = "This service cannot take part in a distributed transaction, because assent.enabled is false."
                 + " Remove the property and restart the service.";
-        new ProblemAnswer(ProblemType.NOT_READY, detail, null).write(request, response);
+        new ProblemResponse(ProblemType.NOT_READY, detail, null).write(request, response);
     }
 }

@@ -34,7 +34,7 @@ public record EndpointAccess(
         }
         boolean peer = peers
                 && secret != null
-                && new PeerSecret(secret, secretSharedWithAll).admits(request, keys.endpoints());
+                && new PeerSecret(secret, secretSharedWithAll).authenticates(request, keys.endpoints());
         return peer ? Sender.PEER : Sender.UNKNOWN;
     }
 
@@ -42,7 +42,7 @@ public record EndpointAccess(
         String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
         if (signatureRequired) {
             boolean fromPeer = bound == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
-            return !fromPeer && keys.admit(bound, request.getHeader(Headers.COORDINATOR_SIGNATURE));
+            return !fromPeer && keys.verify(bound, request.getHeader(Headers.COORDINATOR_SIGNATURE));
         }
         if (secret == null) {
             // Only browsers send Origin. A web page could otherwise reach an endpoint on the loopback interface.
@@ -50,7 +50,7 @@ public record EndpointAccess(
         }
         // A coordinator withholds its secret if clients with limited roles could obtain it. A wrong one is an error.
         BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
-        return offered == null ? bound != null && keys.admit(bound, null) : secret.accepts(offered);
+        return offered == null ? bound != null && keys.verify(bound, null) : secret.accepts(offered);
     }
 
     /** Describes what a rejected request should have carried. */

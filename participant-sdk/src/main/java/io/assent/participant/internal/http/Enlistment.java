@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Enlistment {
 
     /** Long enough for an election and the start of a response, but short enough that the caller keeps waiting. */
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(Enlistment.class);
 
@@ -58,18 +58,18 @@ final class Enlistment {
      * @return a problem if the response must not indicate success, because there is no guarantee that a commit would
      *     include the request's work
      */
-    Optional<ProblemAnswer> secure(int status, List<BranchMember> members) {
+    Optional<ProblemResponse> enlistOrAbort(int status, List<BranchMember> members) {
         boolean success = status >= 200 && status < 300;
-        boolean arrives = success && call.path() == AnswerPath.PROVEN;
-        if (arrives && !(context.isRollbackOnly() && members.isEmpty())) {
+        boolean headerArrives = success && call.path() == AnswerPath.PROVEN;
+        if (headerArrives && !(context.isRollbackOnly() && members.isEmpty())) {
             return Optional.empty();
         }
-        boolean refused = members.stream().anyMatch(member -> member.member().vote() == Vote.NO);
-        if (refused || context.isRollbackOnly()) {
+        boolean rejected = members.stream().anyMatch(member -> member.member().vote() == Vote.NO);
+        if (rejected || context.isRollbackOnly()) {
             return abort();
         }
         return members.stream()
-                .filter(member -> !isCounted(member) && !enlisted.contains(member.participant()))
+                .filter(member -> !isKnownToCaller(member) && !enlisted.contains(member.participant()))
                 .flatMap(member -> enlist(member).stream())
                 .findFirst();
     }
@@ -78,7 +78,7 @@ final class Enlistment {
      * Returns whether the caller already knows the branch. Enlisting is then unnecessary, because the initiator's count
      * of responses must match the branch's count of calls (L8).
      */
-    private boolean isCounted(BranchMember member) {
+    private boolean isKnownToCaller(BranchMember member) {
         return call.live(member.participant())
                 .filter(known -> known.token().equals(member.member().token()))
                 .isPresent();
@@ -88,10 +88,10 @@ final class Enlistment {
      * Enlists a branch with a call count of zero, since the initiator is not known to have seen a response from it. The
      * count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
      */
-    private Optional<ProblemAnswer> enlist(BranchMember branch) {
+    private Optional<ProblemResponse> enlist(BranchMember branch) {
         Member member = branch.member();
         try {
-            coordinators.enlist(transaction, member.withWork(member.token(), 0).withVote(null), patience());
+            coordinators.enlist(transaction, member.withWork(member.token(), 0).withVote(null), requestDeadline());
             enlisted.add(branch.participant());
             return Optional.empty();
         } catch (RuntimeException e) {
@@ -100,33 +100,33 @@ final class Enlistment {
                     transaction,
                     member.participant(),
                     e.getMessage());
-            return Optional.of(refusal(member.participant(), e));
+            return Optional.of(enlistmentFailure(member.participant(), e));
         }
     }
 
-    private ProblemAnswer refusal(String participant, RuntimeException failure) {
-        ProblemType type = failure instanceof CoordinatorRefusedException refused
-                ? refused.type().orElse(ProblemType.NOT_READY)
+    private ProblemResponse enlistmentFailure(String participant, RuntimeException failure) {
+        ProblemType type = failure instanceof CoordinatorRefusedException rejected
+                ? rejected.type().orElse(ProblemType.NOT_READY)
                 : ProblemType.NOT_READY;
-        String why = "The branch of " + participant + " could not be enlisted: " + failure.getMessage();
+        String detail = "The branch of " + participant + " could not be enlisted: " + failure.getMessage();
         return switch (type) {
-            case NOT_ACTIVE, TRANSACTION_ABORTED, NOT_FOUND, EXPIRED -> over(failure.getMessage());
-            case UNSUPPORTED_PROTOCOL -> rolledBack(type, why);
-            default -> rolledBack(ProblemType.NOT_READY, why);
+            case NOT_ACTIVE, TRANSACTION_ABORTED, NOT_FOUND, EXPIRED -> transactionOver(failure.getMessage());
+            case UNSUPPORTED_PROTOCOL -> rolledBack(type, detail);
+            default -> rolledBack(ProblemType.NOT_READY, detail);
         };
     }
 
-    private ProblemAnswer over(@Nullable String why) {
-        return rolledBack(ProblemType.TRANSACTION_OVER, "The transaction ended before this call completed: " + why);
+    private ProblemResponse transactionOver(@Nullable String detail) {
+        return rolledBack(ProblemType.TRANSACTION_OVER, "The transaction ended before this call completed: " + detail);
     }
 
-    private ProblemAnswer rolledBack(ProblemType type, String why) {
+    private ProblemResponse rolledBack(ProblemType type, String detail) {
         String remedy = ". The changes of the call were rolled back. Abort the transaction and begin a new one.";
-        return new ProblemAnswer(type, why + remedy, transaction);
+        return new ProblemResponse(type, detail + remedy, transaction);
     }
 
     /** Requests abort, at most once. Otherwise an initiator that misses the NO vote could commit other branches. */
-    Optional<ProblemAnswer> abort() {
+    Optional<ProblemResponse> abort() {
         if (aborted) {
             return Optional.empty();
         }
@@ -134,24 +134,24 @@ final class Enlistment {
         try {
             Outcome outcome = coordinators.abort(
                     transaction,
-                    context.rollbackOnlyReason().map(Enlistment::words).orElse("A branch was rolled back"),
+                    context.rollbackOnlyReason().map(Enlistment::describe).orElse("A branch was rolled back"),
                     context.answerMembers().stream().map(BranchMember::member).toList(),
-                    patience());
-            return outcome == Outcome.ABORTED ? Optional.empty() : Optional.of(over("it committed"));
+                    requestDeadline());
+            return outcome == Outcome.ABORTED ? Optional.empty() : Optional.of(transactionOver("it committed"));
         } catch (RuntimeException e) {
             LOG.warn("Failed to abort a rollback-only transaction: transaction={}: {}", transaction, e.getMessage());
-            String why = "The transaction is rollback-only, but the abort request failed: " + e.getMessage();
-            return Optional.of(rolledBack(ProblemType.NOT_READY, why));
+            String detail = "The transaction is rollback-only, but the abort request failed: " + e.getMessage();
+            return Optional.of(rolledBack(ProblemType.NOT_READY, detail));
         }
     }
 
-    private static String words(AbortReason reason) {
+    private static String describe(AbortReason reason) {
         String message = reason.message() == null ? reason.code().name() : reason.message();
         return reason.branch() == null ? message : reason.branch() + ": " + message;
     }
 
-    private Deadline patience() {
+    private Deadline requestDeadline() {
         Duration left = context.timeLeft();
-        return Deadline.in(left.compareTo(PATIENCE) < 0 ? left : PATIENCE);
+        return Deadline.in(left.compareTo(REQUEST_TIMEOUT) < 0 ? left : REQUEST_TIMEOUT);
     }
 }

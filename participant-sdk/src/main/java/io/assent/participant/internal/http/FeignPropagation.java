@@ -49,7 +49,7 @@ public final class FeignPropagation implements Capability, Ordered {
             if (context == null) {
                 return client.execute(request, options);
             }
-            Request.Options once = new Request.Options(
+            Request.Options withoutRedirects = new Request.Options(
                     options.connectTimeout(),
                     options.connectTimeoutUnit(),
                     options.readTimeout(),
@@ -57,7 +57,7 @@ public final class FeignPropagation implements Capability, Ordered {
                     false);
             try (OutgoingCall call = propagator.start(
                     context, request.httpMethod().name(), URI.create(request.url()), templateOf(request))) {
-                return send(call, client, direct, request, once);
+                return send(call, client, direct, request, withoutRedirects);
             }
         };
     }
@@ -74,7 +74,7 @@ public final class FeignPropagation implements Capability, Ordered {
             OutgoingCall call, Client client, Client direct, Request original, Request.Options options)
             throws IOException {
         HttpHeaders headers = headersOf(original.headers());
-        call.sending(headers);
+        call.beforeSend(headers);
         Map<String, Collection<String>> sent = new LinkedHashMap<>();
         headers.forEach(sent::put);
         Request request = Request.create(
@@ -88,17 +88,17 @@ public final class FeignPropagation implements Capability, Ordered {
         try {
             response = client.execute(request, options);
         } catch (IOException | RuntimeException e) {
-            call.failed(e);
+            call.onFailure(e);
             throw e;
         }
-        if (!call.responded(response.status(), headersOf(response.headers())) || response.body() == null) {
+        if (!call.onResponse(response.status(), headersOf(response.headers())) || response.body() == null) {
             return response;
         }
         byte[] problem;
         try (response) {
-            problem = response.body().asInputStream().readNBytes(Conflict.LIMIT);
+            problem = response.body().asInputStream().readNBytes(Conflict.MAX_BODY_BYTES);
         }
-        return call.conflict(problem)
+        return call.onConflict(problem)
                 ? send(call, direct, direct, original, options)
                 : response.toBuilder().body(problem).build();
     }

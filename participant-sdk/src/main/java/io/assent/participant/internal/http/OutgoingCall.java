@@ -66,7 +66,7 @@ final class OutgoingCall implements AutoCloseable {
     }
 
     /** Adds the headers to a request that is about to be sent. This begins the transaction if necessary. */
-    void sending(HttpHeaders headers) {
+    void beforeSend(HttpHeaders headers) {
         addHeaders(headers);
         path = CallPath.of(method, uri, template);
         proven = paths.contains(path);
@@ -75,8 +75,8 @@ final class OutgoingCall implements AutoCloseable {
     }
 
     /** Records that the request ended without a response, so that it may or may not have been executed. */
-    void failed(Throwable failure) {
-        if (awaitingResponse && !context.repeatableCalls() && !Connecting.failed(failure)) {
+    void onFailure(Throwable failure) {
+        if (awaitingResponse && !context.repeatableCalls() && !ConnectFailures.isConnectFailure(failure)) {
             abort(AbortReason.Code.INITIATOR, "A call to " + host + " ended without a response: " + failure);
         }
     }
@@ -84,16 +84,16 @@ final class OutgoingCall implements AutoCloseable {
     /**
      * Records the response.
      *
-     * @return whether its body must be passed to {@link #conflict}
+     * @return whether its body must be passed to {@link #onConflict}
      */
-    boolean responded(int status, HttpHeaders headers) {
+    boolean onResponse(int status, HttpHeaders headers) {
         awaitingResponse = false;
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
-        Optional<BranchField.Answer> told = lines.isEmpty() ? Optional.empty() : note(lines);
+        Optional<BranchField.Answer> reported = lines.isEmpty() ? Optional.empty() : recordBranches(lines);
         boolean success = status >= 200 && status < 300;
-        told.ifPresent(answer -> learn(success, answer.ended()));
+        reported.ifPresent(header -> updatePath(success, header.ended()));
         if (lines.isEmpty() && proven && success) {
-            missing();
+            onMissingHeader();
         }
         return Conflict.isPossible(status, headers);
     }
@@ -104,14 +104,14 @@ final class OutgoingCall implements AutoCloseable {
      *
      * @return whether to send the request again, to {@link #uri}
      */
-    boolean conflict(byte[] body) {
+    boolean onConflict(byte[] body) {
         Conflict conflict = Conflict.read(body, uri);
         if (conflict.lost()) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
                     host + " has lost its branch, including the changes of earlier calls");
         }
-        URI holder = conflict.there();
+        URI holder = conflict.holderUrl();
         if (holder == null || redirected) {
             return false;
         }
@@ -139,7 +139,7 @@ final class OutgoingCall implements AutoCloseable {
         headers.set(Headers.PROTOCOL, context.protocol().name());
         headers.set(Headers.COORDINATOR, propagator.coordinators());
         headers.set(Headers.TIMEOUT, left.toString());
-        if (!context.protocol().allowsShortcuts() || !propagator.votesAreTaken()) {
+        if (!context.protocol().allowsShortcuts() || !propagator.acceptsVotes()) {
             headers.remove(Headers.PREPARE);
         }
         setOrRemove(headers, Headers.BRANCHES, BranchField.writeLive(context.liveAt(host)));
@@ -154,14 +154,14 @@ final class OutgoingCall implements AutoCloseable {
         }
     }
 
-    private Optional<BranchField.Answer> note(List<String> lines) {
+    private Optional<BranchField.Answer> recordBranches(List<String> lines) {
         try {
-            BranchField.Answer answer = BranchField.readAnswer(lines);
-            if (answer.refusal() != null) {
-                context.setRollbackOnly(answer.refusal());
+            BranchField.Answer header = BranchField.readAnswer(lines);
+            if (header.refusal() != null) {
+                context.setRollbackOnly(header.refusal());
             }
-            context.answered(host, answer.members());
-            return Optional.of(answer);
+            context.answered(host, header.members());
+            return Optional.of(header);
         } catch (MalformedBranchFieldException e) {
             abort(
                     AbortReason.Code.INITIATOR,
@@ -177,18 +177,18 @@ final class OutgoingCall implements AutoCloseable {
      * compared the branches seen with those enlisted. The header alone proves nothing, because a gateway may call
      * several services and forward the header of only one.
      */
-    private void learn(boolean success, boolean ended) {
+    private void updatePath(boolean success, boolean ended) {
         if (!ended) {
             paths.remove(path);
         } else if (success && context.isInitiated()) {
-            context.afterCommit(new Proof(paths, path));
+            context.afterCommit(new MarkProven(paths, path));
         } else if (success) {
             paths.add(path);
         }
     }
 
     /** An after-commit action that marks a path as proven. As a record, it is registered only once per path. */
-    private record Proof(ProvenPaths paths, String path) implements Runnable {
+    private record MarkProven(ProvenPaths paths, String path) implements Runnable {
         @Override
         public void run() {
             paths.add(path);
@@ -199,7 +199,7 @@ final class OutgoingCall implements AutoCloseable {
      * Aborts because a proven path lost the header. The called service relied on the header and enlisted nothing, so a
      * commit could miss its work.
      */
-    private void missing() {
+    private void onMissingHeader() {
         paths.distrust(path);
         abort(
                 AbortReason.Code.BRANCH_MISMATCH,
@@ -209,8 +209,8 @@ final class OutgoingCall implements AutoCloseable {
                         + " can be retried immediately");
     }
 
-    private void abort(AbortReason.Code code, String why) {
-        context.setRollbackOnly(new AbortReason(code, null, why));
+    private void abort(AbortReason.Code code, String message) {
+        context.setRollbackOnly(new AbortReason(code, null, message));
     }
 
     private static String host(URI uri) {

@@ -29,12 +29,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerClient implements Peers, AutoCloseable {
 
-    private static final int MAX_AT_ONCE = 16;
+    private static final int MAX_CONCURRENT_INQUIRIES = 16;
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
     private final @Nullable PeerSecret secret;
-    private final WirePost post;
-    private final Semaphore permits = new Semaphore(MAX_AT_ONCE);
+    private final JsonPoster post;
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT_INQUIRIES);
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("assent-peer-", 0).factory());
 
@@ -47,39 +47,39 @@ public final class PeerClient implements Peers, AutoCloseable {
      */
     public PeerClient(@Nullable PeerSecret secret, Tls tls, Duration connectTimeout, Duration requestTimeout) {
         this.secret = secret;
-        this.post = new WirePost(tls, connectTimeout, requestTimeout);
+        this.post = new JsonPoster(tls, connectTimeout, requestTimeout);
     }
 
     @Override
-    public void ask(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> told) {
+    public void inquire(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> onReply) {
         if (!permits.tryAcquire()) {
             return;
         }
         threads.execute(() -> {
             try {
-                answer(peer, inquiry, told);
+                send(peer, inquiry, onReply);
             } finally {
                 permits.release();
             }
         });
     }
 
-    private void answer(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> told) {
+    private void send(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> onReply) {
         try {
-            MessageBatch question = new MessageBatch(List.of(MessageForm.of(inquiry, 0)), List.of());
+            MessageBatch request = new MessageBatch(List.of(MessageForm.of(inquiry, 0)), List.of());
             Map<String, String> headers = secret == null ? Map.of() : secret.headersFor(peer.endpoint());
-            ReplyBatch answer = post.send(URI.create(peer.endpoint()), headers, question, ReplyBatch.class);
-            for (ReplyForm form : Objects.requireNonNullElse(answer.replies(), List.<ReplyForm>of())) {
+            ReplyBatch response = post.send(URI.create(peer.endpoint()), headers, request, ReplyBatch.class);
+            for (ReplyForm form : Objects.requireNonNullElse(response.replies(), List.<ReplyForm>of())) {
                 form.toReply().ifPresent(reply -> {
-                    boolean meant = reply.transaction().equals(inquiry.transaction())
+                    boolean matches = reply.transaction().equals(inquiry.transaction())
                             && reply.branch().equals(peer.participant());
-                    if (meant && reply instanceof Reply.StateReported state) {
+                    if (matches && reply instanceof Reply.StateReported state) {
                         LOG.info(
                                 "A peer reported its state: transaction={} peer={} state={}",
                                 state.transaction(),
                                 state.branch(),
                                 state.state());
-                        told.accept(state);
+                        onReply.accept(state);
                     }
                 });
             }

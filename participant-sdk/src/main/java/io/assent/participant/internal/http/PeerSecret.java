@@ -28,7 +28,7 @@ public record PeerSecret(RotatingSecret secret, boolean sharedWithAll) {
     }
 
     /** Returns whether the request comes from a peer and was addressed to one of the endpoint URLs. */
-    boolean admits(HttpServletRequest request, List<String> endpoints) {
+    boolean authenticates(HttpServletRequest request, List<String> endpoints) {
         BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
         if (sharedWithAll && offered != null && secret.accepts(offered)) {
             return true;

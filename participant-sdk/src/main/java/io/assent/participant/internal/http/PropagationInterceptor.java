@@ -29,8 +29,8 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     private final Propagator propagator;
 
     /** Creates an interceptor with its own {@link Propagator}. */
-    public PropagationInterceptor(List<URI> coordinators, BooleanSupplier votesAreTaken) {
-        this(new Propagator(coordinators, votesAreTaken));
+    public PropagationInterceptor(List<URI> coordinators, BooleanSupplier acceptsVotes) {
+        this(new Propagator(coordinators, acceptsVotes));
     }
 
     /** Creates the interceptor. */
@@ -59,31 +59,31 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     private static ClientHttpResponse send(
             OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
-        call.sending(request.getHeaders());
+        call.beforeSend(request.getHeaders());
         ClientHttpResponse response;
         try {
             response = execution.execute(request, body);
-            if (!call.responded(response.getStatusCode().value(), response.getHeaders())) {
+            if (!call.onResponse(response.getStatusCode().value(), response.getHeaders())) {
                 return response;
             }
         } catch (IOException | RuntimeException e) {
-            call.failed(e);
+            call.onFailure(e);
             throw e;
         }
-        byte[] problem = response.getBody().readNBytes(Conflict.LIMIT);
-        if (!call.conflict(problem)) {
-            return new Buffered(response, problem);
+        byte[] problem = response.getBody().readNBytes(Conflict.MAX_BODY_BYTES);
+        if (!call.onConflict(problem)) {
+            return new BufferedResponse(response, problem);
         }
         response.close();
-        return send(call, new AtInstance(request, call.uri()), body, execution);
+        return send(call, new RedirectedRequest(request, call.uri()), body, execution);
     }
 
     /** A request redirected to another instance of the service. */
-    private static final class AtInstance extends HttpRequestWrapper {
+    private static final class RedirectedRequest extends HttpRequestWrapper {
 
         private final URI uri;
 
-        AtInstance(HttpRequest request, URI uri) {
+        RedirectedRequest(HttpRequest request, URI uri) {
             super(request);
             this.uri = uri;
         }
@@ -95,12 +95,12 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     }
 
     /** A response whose body has already been read into memory. */
-    private static final class Buffered implements ClientHttpResponse {
+    private static final class BufferedResponse implements ClientHttpResponse {
 
         private final ClientHttpResponse original;
         private final byte[] body;
 
-        Buffered(ClientHttpResponse original, byte[] body) {
+        BufferedResponse(ClientHttpResponse original, byte[] body) {
             this.original = original;
             this.body = body;
         }

@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 public final class Propagator {
 
     private final String coordinators;
-    private final BooleanSupplier votesAreTaken;
+    private final BooleanSupplier acceptsVotes;
     private final ProvenPaths paths = new ProvenPaths();
 
     /**
      * Creates the propagator.
      *
      * @param coordinators the base URLs that are sent to called services as a hint
-     * @param votesAreTaken whether the coordinators accept early votes; if not, none is requested
+     * @param acceptsVotes whether the coordinators accept early votes; if not, none is requested
      */
-    public Propagator(List<URI> coordinators, BooleanSupplier votesAreTaken) {
+    public Propagator(List<URI> coordinators, BooleanSupplier acceptsVotes) {
         this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
-        this.votesAreTaken = votesAreTaken;
+        this.acceptsVotes = acceptsVotes;
     }
 
     /**
@@ -38,8 +38,8 @@ public final class Propagator {
         return coordinators;
     }
 
-    boolean votesAreTaken() {
-        return votesAreTaken.getAsBoolean();
+    boolean acceptsVotes() {
+        return acceptsVotes.getAsBoolean();
     }
 
     ProvenPaths paths() {

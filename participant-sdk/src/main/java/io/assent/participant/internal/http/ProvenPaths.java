@@ -18,51 +18,51 @@ final class ProvenPaths {
     /** More paths than a service normally calls. If its ids are not recognized as such, the most recent are kept. */
     static final int LIMIT = 1_000;
 
-    private static final Duration MEMORY = Duration.ofMinutes(10);
-    private final Duration memory;
-    private final Map<String, Knowledge> paths = new LinkedHashMap<>(16, 0.75f, true) {
+    private static final Duration DEFAULT_TTL = Duration.ofMinutes(10);
+    private final Duration ttl;
+    private final Map<String, PathState> paths = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Knowledge> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, PathState> eldest) {
             return size() > LIMIT;
         }
     };
 
-    private record Knowledge(boolean proven, Deadline until) {}
+    private record PathState(boolean proven, Deadline until) {}
 
     ProvenPaths() {
-        this(MEMORY);
+        this(DEFAULT_TTL);
     }
 
     /** Creates an instance that remembers each path for the given time after its last use. */
-    ProvenPaths(Duration memory) {
-        this.memory = memory;
+    ProvenPaths(Duration ttl) {
+        this.ttl = ttl;
     }
 
     /** Returns whether recent responses on the path have carried the header. */
     synchronized boolean contains(String path) {
-        Knowledge known = paths.get(path);
-        boolean proven = known != null && known.proven() && !known.until().isOver();
+        PathState state = paths.get(path);
+        boolean proven = state != null && state.proven() && !state.until().isOver();
         if (proven) {
-            paths.put(path, new Knowledge(true, Deadline.in(memory)));
+            paths.put(path, new PathState(true, Deadline.in(ttl)));
         }
         return proven;
     }
 
     /** Records that a response on the path carried the header. Has no effect while the path is distrusted. */
     synchronized void add(String path) {
-        Knowledge known = paths.get(path);
-        if (known == null || known.proven() || known.until().isOver()) {
-            paths.put(path, new Knowledge(true, Deadline.in(memory)));
+        PathState state = paths.get(path);
+        if (state == null || state.proven() || state.until().isOver()) {
+            paths.put(path, new PathState(true, Deadline.in(ttl)));
         }
     }
 
     /** Forgets a proven path after a response from a service that does not promise to always send the header. */
     synchronized void remove(String path) {
-        paths.computeIfPresent(path, (key, known) -> known.proven() ? null : known);
+        paths.computeIfPresent(path, (key, state) -> state.proven() ? null : state);
     }
 
     /** Records that a response lacked the required header. The path cannot be proven again for a while. */
     synchronized void distrust(String path) {
-        paths.put(path, new Knowledge(false, Deadline.in(memory)));
+        paths.put(path, new PathState(false, Deadline.in(ttl)));
     }
 }

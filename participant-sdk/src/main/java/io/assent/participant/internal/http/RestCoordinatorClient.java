@@ -7,7 +7,7 @@ import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.http.CoordinatorHttp.Response;
-import io.assent.participant.internal.http.CoordinatorRetry.Patience;
+import io.assent.participant.internal.http.CoordinatorRetry.Limits;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
@@ -49,18 +49,18 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      * How long all coordinators may be unreachable before a begin or an enlistment fails. During an election or a
      * rolling restart, some node still accepts connections.
      */
-    private static final Duration ABSENCE = Duration.ofSeconds(3);
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
 
     /** The timeout per coordinator for enlisting a branch. It is short, because a caller is waiting for a response. */
-    private static final Duration HURRY = Duration.ofSeconds(2);
+    private static final Duration ENLIST_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(RestCoordinatorClient.class);
 
     private final Coordinators coordinators;
     private final CoordinatorHttp http;
-    private final CoordinatorHttp hurried;
-    private final Batches batches;
-    private volatile boolean votesAreTaken = true;
+    private final CoordinatorHttp enlistHttp;
+    private final BatchSender batches;
+    private volatile boolean acceptsVotes = true;
 
     /**
      * Creates a client with a fixed secret.
@@ -84,8 +84,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         }
         this.coordinators = new Coordinators(coordinators);
         this.http = new CoordinatorHttp(security, connectTimeout, requestTimeout);
-        this.hurried = http.within(HURRY);
-        this.batches = new Batches(http);
+        this.enlistHttp = http.withTimeout(ENLIST_TIMEOUT);
+        this.batches = new BatchSender(http);
     }
 
     @Override
@@ -100,25 +100,26 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public TransactionId begin(BeginRequest request, Deadline until) {
-        TransactionView begun = available(
+        TransactionView begun = callOrThrowUnavailable(
                 "begin a transaction",
                 Coordinators.ANY_GROUP,
-                new Patience(until, ABSENCE),
-                at -> batches.send(at, new BatchRequest.Item(null, null, request, null, null)));
+                new Limits(until, UNREACHABLE_TIMEOUT),
+                node -> batches.send(node, new BatchRequest.Item(null, null, request, null, null)));
         return TransactionId.parse(begun.id());
     }
 
     @Override
     public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
         AtomicBoolean responseLost = new AtomicBoolean();
-        KeyedBegin begun = available("begin a transaction", Coordinators.KEYED, new Patience(until, ABSENCE), at -> {
-            try {
-                return http.begin(URI.create(at + "/v1/transactions"), request, key);
-            } catch (NoAnswerException e) {
-                responseLost.compareAndSet(false, !e.isNobodyThere() && !e.isOverloaded());
-                throw e;
-            }
-        });
+        KeyedBegin begun = callOrThrowUnavailable(
+                "begin a transaction", Coordinators.KEYED, new Limits(until, UNREACHABLE_TIMEOUT), node -> {
+                    try {
+                        return http.begin(URI.create(node + "/v1/transactions"), request, key);
+                    } catch (NoResponseException e) {
+                        responseLost.compareAndSet(false, !e.isUnreachable() && !e.isOverloaded());
+                        throw e;
+                    }
+                });
         if (!responseLost.get() || begun.created() || begun.transaction().outcome() != null) {
             return begun;
         }
@@ -139,26 +140,29 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 branch.token(),
                 branch.calls(),
                 name(branch.vote()));
-        return available(
+        return callOrThrowUnavailable(
                 "enlist a branch",
                 transaction.group(),
-                new Patience(until, ABSENCE),
-                at -> hurried.send(
-                        HttpMethod.POST, URI.create(at + path(transaction) + "/branches"), request, BranchView.class));
+                new Limits(until, UNREACHABLE_TIMEOUT),
+                node -> enlistHttp.send(
+                        HttpMethod.POST,
+                        URI.create(node + path(transaction) + "/branches"),
+                        request,
+                        BranchView.class));
     }
 
     @Override
     public TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until) {
-        List<@Nullable CommitBranch> set = commitBranches(branches);
-        return outcome(transaction, until, at -> {
+        List<@Nullable CommitBranch> commitBranches = commitBranches(branches);
+        return callOrThrowUnknown(transaction, until, node -> {
             CommitRequest request =
-                    new CommitRequest(set, null, commitWait(until).toString());
+                    new CommitRequest(commitBranches, null, commitWait(until).toString());
             try {
-                return decided(
-                        batches.send(at, new BatchRequest.Item(transaction.toString(), null, null, request, null)));
+                return requireDecided(
+                        batches.send(node, new BatchRequest.Item(transaction.toString(), null, null, request, null)));
 
             } catch (CoordinatorRefusedException e) {
-                throw meaningOfCommit(transaction, e);
+                throw translateCommitRejection(transaction, e);
             }
         });
     }
@@ -199,26 +203,27 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     /** Returns the response if it has an outcome. A coordinator whose wait expired responds with 202 and none. */
-    private static Response<TransactionView> decided(Response<TransactionView> answer) {
-        if (answer.body().outcome() == null) {
-            throw NoAnswerException.notYet("the transaction is not decided yet");
+    private static Response<TransactionView> requireDecided(Response<TransactionView> response) {
+        if (response.body().outcome() == null) {
+            throw NoResponseException.pending("the transaction is not decided yet");
         }
-        return answer;
+        return response;
     }
 
-    private RuntimeException meaningOfCommit(TransactionId transaction, CoordinatorRefusedException refusal) {
-        ProblemType type = refusal.type().orElse(null);
+    private RuntimeException translateCommitRejection(
+            TransactionId transaction, CoordinatorRefusedException rejection) {
+        ProblemType type = rejection.type().orElse(null);
         if (type == ProblemType.TRANSACTION_ABORTED) {
             return new TransactionAbortedException(
-                    transaction, reason(refusal.problem().reason()));
+                    transaction, reason(rejection.problem().reason()));
         }
-        TransactionView current = refusal.problem().current();
+        TransactionView current = rejection.problem().current();
         if (type == ProblemType.BRANCH_MISMATCH
                 && current != null
                 && Outcome.ABORTED.name().equals(current.outcome())) {
             return new TransactionAbortedException(transaction, reason(current.reason()));
         }
-        return type == ProblemType.EXPIRED ? expired(transaction, refusal) : refusal;
+        return type == ProblemType.EXPIRED ? expired(transaction, rejection) : rejection;
     }
 
     private static AbortReason reason(@Nullable ReasonView reason) {
@@ -234,12 +239,12 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return new AbortReason(AbortReason.Code.PRESUMED, reason.branch(), reason.code());
     }
 
-    private OutcomeUnknownException expired(TransactionId transaction, CoordinatorRefusedException refusal) {
+    private OutcomeUnknownException expired(TransactionId transaction, CoordinatorRefusedException rejection) {
         return new OutcomeUnknownException(
                 transaction,
                 coordinators(),
                 "its record has expired on the coordinators, so an operator must check the participants'" + " data",
-                refusal);
+                rejection);
     }
 
     @Override
@@ -258,10 +263,10 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     private Outcome abort(TransactionId transaction, AbortRequest request, Deadline until) {
-        return outcome(transaction, until, at -> {
+        return callOrThrowUnknown(transaction, until, node -> {
             try {
-                return decided(batches.send(
-                                at, new BatchRequest.Item(transaction.toString(), null, null, null, request)))
+                return requireDecided(batches.send(
+                                node, new BatchRequest.Item(transaction.toString(), null, null, null, request)))
                         .as(Outcome.ABORTED);
             } catch (CoordinatorRefusedException e) {
                 ProblemType type = e.type().orElse(null);
@@ -275,39 +280,41 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public TransactionView get(TransactionId transaction, Deadline until) {
-        return available(
+        return callOrThrowUnavailable(
                 "read the transaction " + transaction,
                 transaction.group(),
-                Patience.until(until),
-                at -> get(at, path(transaction), TransactionView.class));
+                Limits.until(until),
+                node -> get(node, path(transaction), TransactionView.class));
     }
 
     @Override
     public LookupAnswer lookup(List<LookupRequest.Item> branches, Deadline until) {
         LookupRequest request = new LookupRequest(List.copyOf(branches));
-        return available(
+        return callOrThrowUnavailable(
                 "look up outcomes",
                 Coordinators.ANY_GROUP,
-                Patience.until(until),
-                at -> http.send(HttpMethod.POST, URI.create(at + "/v1/outcomes/lookup"), request, LookupAnswer.class));
+                Limits.until(until),
+                node -> http.send(
+                        HttpMethod.POST, URI.create(node + "/v1/outcomes/lookup"), request, LookupAnswer.class));
     }
 
     @Override
     public ClusterView cluster(Deadline until) {
-        return available("read the cluster status", Coordinators.ANY_GROUP, Patience.until(until), this::clusterAt);
+        return callOrThrowUnavailable(
+                "read the cluster status", Coordinators.ANY_GROUP, Limits.until(until), this::clusterAt);
     }
 
     @Override
     public KeysView keys(Deadline until) {
-        return available(
+        return callOrThrowUnavailable(
                 "provide the signing keys",
                 Coordinators.ANY_GROUP,
-                Patience.until(until),
-                at -> get(at, "/v1/keys", KeysView.class));
+                Limits.until(until),
+                node -> get(node, "/v1/keys", KeysView.class));
     }
 
     /** Returns the last observed availability of the coordinators, without contacting them. */
-    public Contact contact() {
+    public ContactStatus contact() {
         return coordinators.contact();
     }
 
@@ -317,47 +324,50 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      * @throws CoordinatorUnavailableException if no coordinator confirmed this in time
      */
     public void requireLeaders(Deadline until) {
-        available("report a leader for every group", Coordinators.ANY_GROUP, new Patience(until, Duration.ZERO), at -> {
-            Response<ClusterView> answer = clusterAt(at);
-            if (answer.body().groups().stream().anyMatch(group -> group.leader() == null)) {
-                throw new NoAnswerException(at + ": a group has no leader", Duration.ZERO, null);
-            }
-            return answer;
-        });
+        callOrThrowUnavailable(
+                "report a leader for every group", Coordinators.ANY_GROUP, new Limits(until, Duration.ZERO), node -> {
+                    Response<ClusterView> response = clusterAt(node);
+                    if (response.body().groups().stream().anyMatch(group -> group.leader() == null)) {
+                        throw new NoResponseException(node + ": a group has no leader", Duration.ZERO, null);
+                    }
+                    return response;
+                });
     }
 
     /** Returns whether the coordinators accept early votes, as last reported by {@link #cluster}. Initially true. */
-    public boolean votesAreTaken() {
-        return votesAreTaken;
+    public boolean acceptsVotes() {
+        return acceptsVotes;
     }
 
     private Response<ClusterView> clusterAt(URI coordinator) {
-        Response<ClusterView> answer = get(coordinator, "/v1/cluster", ClusterView.class);
-        votesAreTaken = !"ignore".equals(answer.body().handedOverVotes());
-        coordinators.published(answer.body().nodes().stream()
+        Response<ClusterView> response = get(coordinator, "/v1/cluster", ClusterView.class);
+        acceptsVotes = !"ignore".equals(response.body().handedOverVotes());
+        coordinators.updatePublished(response.body().nodes().stream()
                 .map(node -> URI.create(node.url()))
                 .toList());
-        return answer;
+        return response;
     }
 
-    private <T> Response<T> get(URI at, String path, Class<T> type) {
-        return http.send(HttpMethod.GET, URI.create(at + path), null, type);
+    private <T> Response<T> get(URI node, String path, Class<T> type) {
+        return http.send(HttpMethod.GET, URI.create(node + path), null, type);
     }
 
-    private <T> T available(String what, int group, Patience patience, Function<URI, Response<T>> request) {
+    private <T> T callOrThrowUnavailable(
+            String operation, int group, Limits limits, Function<URI, Response<T>> request) {
         try {
-            return persistently(group, patience, request);
-        } catch (NoAnswerException e) {
+            return callWithRetry(group, limits, request);
+        } catch (NoResponseException e) {
             String all = coordinators.known().stream().map(URI::toString).collect(Collectors.joining(", "));
             throw new CoordinatorUnavailableException(
-                    "No coordinator could " + what + " in time (tried " + all + "). Last error: " + e.getMessage(), e);
+                    "No coordinator could " + operation + " in time (tried " + all + "). Last error: " + e.getMessage(),
+                    e);
         }
     }
 
-    private <T> T outcome(TransactionId transaction, Deadline until, Function<URI, Response<T>> request) {
+    private <T> T callOrThrowUnknown(TransactionId transaction, Deadline until, Function<URI, Response<T>> request) {
         try {
-            return persistently(transaction.group(), Patience.until(until), request);
-        } catch (NoAnswerException e) {
+            return callWithRetry(transaction.group(), Limits.until(until), request);
+        } catch (NoResponseException e) {
             throw new OutcomeUnknownException(
                     transaction,
                     coordinators(),
@@ -366,21 +376,21 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         }
     }
 
-    private <T> T persistently(int group, Patience patience, Function<URI, Response<T>> request) {
-        return CoordinatorRetry.ask(coordinators, group, patience, at -> {
-            Response<T> answer = request.apply(at);
-            answer.leader().ifPresent(leader -> noteLeader(group, at, leader));
-            return answer.body();
+    private <T> T callWithRetry(int group, Limits limits, Function<URI, Response<T>> request) {
+        return CoordinatorRetry.call(coordinators, group, limits, node -> {
+            Response<T> response = request.apply(node);
+            response.leader().ifPresent(leader -> recordLeader(group, node, leader));
+            return response.body();
         });
     }
 
-    private void noteLeader(int group, URI answered, URI leader) {
-        if (!coordinators.leads(group, leader) && coordinators.mayRefresh()) {
+    private void recordLeader(int group, URI responder, URI leader) {
+        if (!coordinators.recordLeader(group, leader) && coordinators.mayRefresh()) {
             try {
-                clusterAt(answered);
-                coordinators.leads(group, leader);
-            } catch (NoAnswerException | CoordinatorRefusedException e) {
-                LOG.debug("Failed to read the list of nodes from {}", answered, e);
+                clusterAt(responder);
+                coordinators.recordLeader(group, leader);
+            } catch (NoResponseException | CoordinatorRefusedException e) {
+                LOG.debug("Failed to read the list of nodes from {}", responder, e);
             }
         }
     }

@@ -13,27 +13,27 @@ import org.jspecify.annotations.Nullable;
 /** An Apache HttpClient retry strategy that never retries a transactional call, and delegates for all others. */
 public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
 
-    private final HttpRequestRetryStrategy others;
+    private final HttpRequestRetryStrategy delegate;
 
     /** Creates a strategy that delegates for calls outside transactions. */
-    public RetriesOutsideTransactions(HttpRequestRetryStrategy others) {
-        this.others = others;
+    public RetriesOutsideTransactions(HttpRequestRetryStrategy delegate) {
+        this.delegate = delegate;
     }
 
     @Override
-    public boolean retryRequest(HttpRequest request, IOException failure, int times, HttpContext context) {
-        return !isInTransaction(request) && others.retryRequest(request, failure, times, context);
+    public boolean retryRequest(HttpRequest request, IOException failure, int attempts, HttpContext context) {
+        return !isInTransaction(request) && delegate.retryRequest(request, failure, attempts, context);
     }
 
     @Override
-    public boolean retryRequest(HttpResponse response, int times, HttpContext context) {
+    public boolean retryRequest(HttpResponse response, int attempts, HttpContext context) {
         return !isInTransaction(HttpClientContext.cast(context).getRequest())
-                && others.retryRequest(response, times, context);
+                && delegate.retryRequest(response, attempts, context);
     }
 
     @Override
-    public TimeValue getRetryInterval(HttpResponse response, int times, HttpContext context) {
-        return others.getRetryInterval(response, times, context);
+    public TimeValue getRetryInterval(HttpResponse response, int attempts, HttpContext context) {
+        return delegate.getRetryInterval(response, attempts, context);
     }
 
     private static boolean isInTransaction(@Nullable HttpRequest request) {

@@ -68,17 +68,17 @@ public final class TransactionFilter extends OncePerRequestFilter {
         try {
             call = read(request);
         } catch (MalformedTransactionIdException e) {
-            refuse(request, response, ProblemType.MALFORMED_ID, Headers.TRANSACTION + ": " + e.getMessage());
+            reject(request, response, ProblemType.MALFORMED_ID, Headers.TRANSACTION + ": " + e.getMessage());
             return;
         } catch (MalformedBranchFieldException e) {
-            refuse(
+            reject(
                     request,
                     response,
                     ProblemType.INVALID_REQUEST,
                     Headers.BRANCHES + " or " + Headers.WAITING + ": " + e.getMessage());
             return;
         } catch (DateTimeException e) {
-            refuse(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
+            reject(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
             return;
         }
         serve(TransactionContext.received(call), request, response, chain);
@@ -88,33 +88,33 @@ public final class TransactionFilter extends OncePerRequestFilter {
             TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         LocalBranches branches = local.get();
-        AnswerOfBranches answer =
-                new AnswerOfBranches(request, response, context, branches, new Enlistment(coordinators, context));
+        BranchReportingResponse reporting = new BranchReportingResponse(
+                request, response, context, branches, new Enlistment(coordinators, context));
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
         try {
-            TransactionContext.Scope entered = branches.enterRequest(context, answer::isCommitted);
+            TransactionContext.Scope entered = branches.enterRequest(context, reporting::isCommitted);
             try {
-                chain.doFilter(request, answer);
+                chain.doFilter(request, reporting);
             } catch (ServletException | RuntimeException e) {
-                if (!(NestedExceptionUtils.getMostSpecificCause(e) instanceof BranchRefusedException refusal)
-                        || answer.isCommitted()) {
+                if (!(NestedExceptionUtils.getMostSpecificCause(e) instanceof BranchRefusedException rejection)
+                        || reporting.isCommitted()) {
                     throw e;
                 }
                 // No exception handler has seen it, for example because it was thrown in a servlet filter.
-                answer.reset();
-                ProblemAnswer.of(refusal).writeForRepetition(request, answer);
+                reporting.reset();
+                ProblemResponse.of(rejection).writeWithRetryAfter(request, reporting);
             } finally {
                 entered.close();
             }
-            status = request.isAsyncStarted() ? AnswerOfBranches.UNKNOWN : answer.getStatus();
+            status = request.isAsyncStarted() ? BranchReportingResponse.UNKNOWN_STATUS : reporting.getStatus();
         } finally {
             try {
                 // The request's work is done. At most the body remains to be written.
-                answer.complete(status);
+                reporting.complete(status);
             } finally {
                 if (request.isAsyncStarted()) {
-                    request.getAsyncContext().addListener(new LateEnd(answer, context));
+                    request.getAsyncContext().addListener(new AsyncCompletionListener(reporting, context));
                 } else {
                     context.end();
                 }
@@ -162,20 +162,21 @@ public final class TransactionFilter extends OncePerRequestFilter {
         return left;
     }
 
-    private static void refuse(
+    private static void reject(
             HttpServletRequest request, HttpServletResponse response, ProblemType type, @Nullable String detail)
             throws IOException {
-        new ProblemAnswer(type, detail, null).write(request, response);
+        new ProblemResponse(type, detail, null).write(request, response);
     }
 
     /**
      * Verifies that the reported branches are still accurate when an asynchronous response completes, on any thread.
      */
-    private record LateEnd(AnswerOfBranches answer, TransactionContext context) implements AsyncListener {
+    private record AsyncCompletionListener(BranchReportingResponse reporting, TransactionContext context)
+            implements AsyncListener {
         @Override
         public void onComplete(AsyncEvent event) throws IOException {
             try {
-                answer.complete(answer.getStatus());
+                reporting.complete(reporting.getStatus());
             } finally {
                 context.end();
             }

@@ -62,9 +62,9 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
             // Beginning the transaction blocks.
             boolean mayBlock = context.idIfBegun().isPresent() || !Schedulers.isInNonBlockingThread();
             return (mayBlock ? response : response.subscribeOn(Schedulers.boundedElastic()))
-                    .doOnError(call::failed)
+                    .doOnError(call::onFailure)
                     .doOnCancel(() -> {
-                        call.failed(new CancellationException("the call was cancelled or timed out"));
+                        call.onFailure(new CancellationException("the call was cancelled or timed out"));
                         call.close();
                     })
                     // Closed before the subscriber continues, which may be the method that commits.
@@ -76,14 +76,14 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
     private static Mono<ClientResponse> send(OutgoingCall call, ClientRequest request, ExchangeFunction next) {
         return Mono.defer(() -> next.exchange(ClientRequest.from(request)
                         .url(call.uri())
-                        .headers(call::sending)
+                        .headers(call::beforeSend)
                         .build()))
-                .flatMap(response -> call.responded(
+                .flatMap(response -> call.onResponse(
                                 response.statusCode().value(),
                                 response.headers().asHttpHeaders())
                         ? response.bodyToMono(byte[].class)
                                 .defaultIfEmpty(new byte[0])
-                                .flatMap(problem -> call.conflict(problem)
+                                .flatMap(problem -> call.onConflict(problem)
                                         ? send(call, request, next)
                                         : Mono.just(withBody(response, problem)))
                         : Mono.just(response));

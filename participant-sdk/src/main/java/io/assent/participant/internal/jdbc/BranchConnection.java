@@ -18,7 +18,7 @@ final class BranchConnection {
     private final Connection proxy;
 
     /** Whether the handle was opened during the manager's commit, for example by an entity listener. */
-    private final boolean late;
+    private final boolean openedDuringCommit;
 
     private boolean closed;
 
@@ -27,7 +27,7 @@ final class BranchConnection {
 
     BranchConnection(BranchSession session) {
         this.session = session;
-        this.late = session.isCommitting();
+        this.openedDuringCommit = session.isCommitting();
         this.proxy = JdbcProxies.of(Connection.class, "connection of a branch", this::onConnection);
     }
 
@@ -43,7 +43,7 @@ final class BranchConnection {
         Object argument = args == null ? null : args[0];
         switch (method.getName()) {
             case "isClosed" -> {
-                return session.isOver();
+                return session.isEnded();
             }
             case "getAutoCommit" -> {
                 return false;
@@ -74,11 +74,11 @@ final class BranchConnection {
         if (!changed) {
             return;
         }
-        if (late || !session.isCommitting()) {
+        if (openedDuringCommit || !session.isCommitting()) {
             String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
                     + " before the distributed transaction does. Remove the call, or use"
                     + " @Transactional(propagation = NOT_SUPPORTED) for independent work";
-            session.violate(problem);
+            session.recordViolation(problem);
             throw new WorkOutsideBranchException("The transaction aborts, because " + problem + ".");
         }
         session.beforeCommit();
@@ -87,8 +87,9 @@ final class BranchConnection {
 
     private void rollBack() {
         if (changed && session.violation() == null) {
-            session.violate("the application called rollback() on the branch's connection. Use a savepoint to undo"
-                    + " part of the work, or @Transactional(propagation = REQUIRES_NEW) for independent work");
+            session.recordViolation(
+                    "the application called rollback() on the branch's connection. Use a savepoint to undo"
+                            + " part of the work, or @Transactional(propagation = REQUIRES_NEW) for independent work");
         }
     }
 
@@ -97,7 +98,7 @@ final class BranchConnection {
             rollBack();
             return null;
         }
-        if (session.isOver()
+        if (session.isEnded()
                 && (method.getName().equals("setSchema") || method.getName().equals("setCatalog"))) {
             return null; // A wrapper resets the schema, which the session has restored already.
         }
@@ -109,7 +110,7 @@ final class BranchConnection {
         return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
-                (self, called, with) -> onStatement(statement, prepared, called, with));
+                (self, called, arguments) -> onStatement(statement, prepared, called, arguments));
     }
 
     private @Nullable Object onStatement(Statement statement, SqlText prepared, Method method, Object @Nullable [] args)
@@ -117,13 +118,13 @@ final class BranchConnection {
         String name = method.getName();
         boolean executes = name.startsWith("execute");
         if (!executes && !"addBatch".equals(name)) {
-            return "getConnection".equals(name) ? proxy : JdbcProxies.pass(statement, method, args);
+            return "getConnection".equals(name) ? proxy : JdbcProxies.forward(statement, method, args);
         }
         SqlText sql = args != null && args[0] instanceof String given ? SqlText.of(given) : prepared;
         session.check(statement, sql);
         Object result = executes
                 ? session.execute(statement, sql.text(), method, args)
-                : JdbcProxies.pass(statement, method, args);
+                : JdbcProxies.forward(statement, method, args);
         changed = changed || sql.effect() == SqlEffect.CHANGES;
         return result;
     }

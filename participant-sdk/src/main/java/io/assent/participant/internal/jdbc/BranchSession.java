@@ -5,7 +5,7 @@ import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.branch.BranchAccess;
 import io.assent.participant.internal.branch.BranchRead;
-import io.assent.participant.internal.branch.OutsideWork;
+import io.assent.participant.internal.branch.OutsideWorkErrors;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -31,24 +31,24 @@ final class BranchSession implements BranchAccess {
     private static final Logger LOG = LoggerFactory.getLogger(BranchSession.class);
 
     /** The lease under which queries run outside a unit, and the data source that rejects changes meanwhile. */
-    private record Reading(BranchRead lease, WatchedDataSource dataSource) {}
+    private record ReadContext(BranchRead lease, WatchedDataSource dataSource) {}
 
     private final Connection target;
     private final DatabaseTraits traits;
     private final SessionSettings settings;
-    private final @Nullable Reading reading;
+    private final @Nullable ReadContext reading;
     private volatile @Nullable Statement running;
     private volatile @Nullable String error;
     private volatile @Nullable String violation;
-    private volatile @Nullable SQLException lost;
+    private volatile @Nullable SQLException connectionFailure;
     private volatile boolean cancelled;
-    private volatile boolean over;
+    private volatile boolean ended;
     private boolean committing;
     private @Nullable BranchConnection first;
     private @Nullable Runnable onRelease;
     private @Nullable Savepoint attempt;
 
-    private BranchSession(Connection target, DatabaseTraits traits, @Nullable Reading reading) {
+    private BranchSession(Connection target, DatabaseTraits traits, @Nullable ReadContext reading) {
         this.target = target;
         this.traits = traits;
         this.settings = traits.sessionSettings().apply(target);
@@ -60,7 +60,7 @@ final class BranchSession implements BranchAccess {
     }
 
     static BranchSession forReading(BranchRead lease, DatabaseTraits traits, WatchedDataSource dataSource) {
-        BranchSession session = new BranchSession(lease.connection(), traits, new Reading(lease, dataSource));
+        BranchSession session = new BranchSession(lease.connection(), traits, new ReadContext(lease, dataSource));
         lease.onClose(session::end);
         return session;
     }
@@ -96,8 +96,8 @@ final class BranchSession implements BranchAccess {
         return committing;
     }
 
-    boolean isOver() {
-        return over;
+    boolean isEnded() {
+        return ended;
     }
 
     void endIfReading() {
@@ -117,7 +117,7 @@ final class BranchSession implements BranchAccess {
     }
 
     /** Records that the work of this session must not commit. */
-    void violate(String reason) {
+    void recordViolation(String reason) {
         violation = reason;
     }
 
@@ -128,7 +128,7 @@ final class BranchSession implements BranchAccess {
             if (method.getName().equals("setSchema") || method.getName().equals("setCatalog")) {
                 settings.saveSchema();
             }
-            return JdbcProxies.pass(target, method, args);
+            return JdbcProxies.forward(target, method, args);
         });
     }
 
@@ -147,7 +147,7 @@ final class BranchSession implements BranchAccess {
         }
         if (traits.commits(sql)) {
             throw new WorkOutsideBranchException(
-                    "\"" + OutsideWork.abbreviate(sql.text()) + "\" would commit the branch before"
+                    "\"" + OutsideWorkErrors.abbreviate(sql.text()) + "\" would commit the branch before"
                             + " the outcome of the distributed transaction is known. Remove the statement, or run it in a"
                             + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }
@@ -161,7 +161,7 @@ final class BranchSession implements BranchAccess {
         try {
             return whileUsable(() -> {
                 settings.saveBefore(sql);
-                return JdbcProxies.pass(statement, method, args);
+                return JdbcProxies.forward(statement, method, args);
             });
         } finally {
             running = null;
@@ -169,7 +169,7 @@ final class BranchSession implements BranchAccess {
     }
 
     private @Nullable Object whileUsable(ThrowingCall call) throws Throwable {
-        if (over) {
+        if (ended) {
             throw new SQLException(
                     "The unit of work has ended. Finish all database access before the method annotated with @Branch"
                             + " or @DistributedTransactional returns.");
@@ -177,12 +177,12 @@ final class BranchSession implements BranchAccess {
         if (cancelled) {
             throw new SQLException("The distributed transaction is aborting. This unit of work will be rolled back.");
         }
-        if (lost != null) {
+        if (connectionFailure != null) {
             throw new SQLNonTransientConnectionException(
                     "The branch has lost its database connection and its earlier work. Retry the whole distributed"
                             + " transaction instead of the statement.",
                     "08003",
-                    lost);
+                    connectionFailure);
         }
         try {
             return reading == null ? call.run() : reading.lease().run(call);
@@ -199,8 +199,8 @@ final class BranchSession implements BranchAccess {
         String state = Objects.requireNonNullElse(failure.getSQLState(), "");
         // Class 08 is a connection error. MariaDB's driver reports 25S03 after it has reconnected.
         if (state.startsWith("08") || state.equals("25S03") || failure instanceof SQLRecoverableException) {
-            lost = failure;
-            violate("the database connection was lost: " + failure);
+            connectionFailure = failure;
+            recordViolation("the database connection was lost: " + failure);
         }
     }
 
@@ -217,10 +217,10 @@ final class BranchSession implements BranchAccess {
     @Override
     public boolean isUsedByCurrentTransaction() {
         return TransactionSynchronizationManager.getResourceMap().values().stream()
-                .anyMatch(bound -> bound instanceof ConnectionHolder holder && isBehind(holder));
+                .anyMatch(bound -> bound instanceof ConnectionHolder holder && isHeldBy(holder));
     }
 
-    private boolean isBehind(ConnectionHolder holder) {
+    private boolean isHeldBy(ConnectionHolder holder) {
         try {
             Connection connection = holder.getConnection();
             return connection.isWrapperFor(BranchSession.class) && connection.unwrap(BranchSession.class) == this;
@@ -273,7 +273,7 @@ final class BranchSession implements BranchAccess {
 
     @Override
     public boolean undoAttempt() {
-        if (attempt == null || cancelled || lost != null) {
+        if (attempt == null || cancelled || connectionFailure != null) {
             return false;
         }
         try {
@@ -301,10 +301,10 @@ final class BranchSession implements BranchAccess {
 
     @Override
     public void end() {
-        over = true;
+        ended = true;
         onRelease = null;
         try {
-            if (lost == null && (reading == null || reading.lease().isOpen())) {
+            if (connectionFailure == null && (reading == null || reading.lease().isOpen())) {
                 settings.restore();
             }
         } catch (SQLException e) {

@@ -53,8 +53,8 @@ final class DatabaseLedger implements Ledger {
      * @throws StartupRefusedException if the database belongs to another participant
      */
     void open() throws SQLException {
-        incarnations.addAll(all(INCARNATION));
-        all(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
+        incarnations.addAll(readAll(INCARNATION));
+        readAll(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
         put(PARTICIPANT, participant);
         String bound = transactions.run(
                 connection -> Sql.text(connection, select, PARTICIPANT).orElse(""));
@@ -66,7 +66,7 @@ final class DatabaseLedger implements Ledger {
         }
     }
 
-    private List<String> all(String kind) throws SQLException {
+    private List<String> readAll(String kind) throws SQLException {
         String query = "SELECT meta_value FROM " + table + " WHERE meta_key LIKE ?";
         return transactions.run(connection -> Sql.column(connection, 0, query, kind + "%"));
     }

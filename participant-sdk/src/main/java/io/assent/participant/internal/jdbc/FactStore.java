@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 final class FactStore {
 
     /** The lock timeout for a row's key. If it expires, another connection of the branch holds the key. */
-    private static final Duration KEY_WAIT = Duration.ofSeconds(1);
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(1);
 
-    private static final int DELETED_AT_ONCE = 500;
+    private static final int DELETE_BATCH_SIZE = 500;
 
     private static final String BY_KEY = " WHERE transaction_id = ? AND participant = ?";
 
@@ -72,7 +72,7 @@ final class FactStore {
      *
      * @return the obstacle that prevents the branch from continuing, or empty
      */
-    Optional<Obstacle> insertInside(Connection branch, TransactionId transaction) {
+    Optional<Obstacle> insertInBranch(Connection branch, TransactionId transaction) {
         try {
             insert(branch, transaction, "C");
             return isBelowHorizonOnceInserted(branch, transaction) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
@@ -113,7 +113,7 @@ final class FactStore {
      * Returns whether the row F2 exists in the connection's transaction, which proves that all of its work is intact
      * (rule P10). The row is read last, because PostgreSQL silently rolls back a failed transaction on prepare.
      */
-    boolean isInside(Connection branch, TransactionId transaction) throws SQLException {
+    boolean isVisibleInBranch(Connection branch, TransactionId transaction) throws SQLException {
         String condition = traits.intactCondition();
         if (condition == null) {
             return dialect.hasUncommittedChanges(branch)
@@ -170,7 +170,7 @@ final class FactStore {
                 String known = KnownMembers.write(members);
                 dialect.insert(
                         connection,
-                        KEY_WAIT,
+                        LOCK_TIMEOUT,
                         "INSERT INTO " + knownTable + " (transaction_id, participant, members) VALUES (?, ?, ?)",
                         transaction.toString(),
                         participant,
@@ -243,11 +243,11 @@ final class FactStore {
                 + "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
         int deleted = 0;
         for (String table : List.of(branchTable, knownTable)) {
-            int some;
+            int count;
             do {
-                some = transactions.run(connection -> deleteSome(connection, table, first, horizon));
-                deleted += some;
-            } while (some > 0);
+                count = transactions.run(connection -> deleteBatch(connection, table, first, horizon));
+                deleted += count;
+            } while (count > 0);
         }
         return deleted;
     }
@@ -256,10 +256,10 @@ final class FactStore {
      * Deletes one batch of rows by primary key. A range delete on MariaDB would also wait for the first row after the
      * range, which may belong to an in-doubt branch.
      */
-    private int deleteSome(Connection connection, String table, String first, String last) throws SQLException {
+    private int deleteBatch(Connection connection, String table, String first, String last) throws SQLException {
         String own = " FROM " + table + " WHERE participant = ? AND transaction_id ";
         String select = "SELECT transaction_id" + own + ">= ? AND transaction_id <= ?";
-        List<String> ids = Sql.column(connection, DELETED_AT_ONCE, select, participant, first, last);
+        List<String> ids = Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, last);
         if (ids.isEmpty()) {
             return 0;
         }
@@ -270,7 +270,7 @@ final class FactStore {
     private void insert(Connection connection, TransactionId transaction, String fact) throws SQLException {
         dialect.insert(
                 connection,
-                KEY_WAIT,
+                LOCK_TIMEOUT,
                 "INSERT INTO " + branchTable + " (transaction_id, participant, fact) VALUES (?, ?, ?)",
                 transaction.toString(),
                 participant,
@@ -283,7 +283,7 @@ final class FactStore {
                 .map(fact -> "C".equals(fact) ? Row.COMMITTED : Row.ABORTED);
     }
 
-    private void warn(String what, TransactionId transaction, SQLException e) {
-        LOG.warn("{}: transaction={} participant={}", what, transaction, participant, e);
+    private void warn(String message, TransactionId transaction, SQLException e) {
+        LOG.warn("{}: transaction={} participant={}", message, transaction, participant, e);
     }
 }

@@ -51,7 +51,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     /** Disables the write delay, with which a killed process can lose an acknowledged commit (section 1.8). */
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        warnOfClosing(connection);
+        warnIfClosedOnExit(connection);
         try (Statement statement = connection.createStatement()) {
             statement.execute("SET WRITE_DELAY 0");
         } catch (SQLException e) {
@@ -80,7 +80,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         }
     }
 
-    private static void warnOfClosing(Connection connection) throws SQLException {
+    private static void warnIfClosedOnExit(Connection connection) throws SQLException {
         if (Sql.number(
                         connection,
                         "SELECT COUNT(*) FROM INFORMATION_SCHEMA.SETTINGS"
@@ -103,13 +103,14 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     }
 
     @Override
-    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
-        long usual = Sql.number(connection, "SELECT LOCK_TIMEOUT()");
-        Sql.execute(connection, "SET LOCK_TIMEOUT " + atMost.toMillis());
+    public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
+        long previous = Sql.number(connection, "SELECT LOCK_TIMEOUT()");
+        Sql.execute(connection, "SET LOCK_TIMEOUT " + timeout.toMillis());
         try {
             Sql.execute(connection, insert, values);
         } finally {
-            Sql.execute(connection, "SET LOCK_TIMEOUT " + usual); // The session goes back to its pool after an error.
+            Sql.execute(
+                    connection, "SET LOCK_TIMEOUT " + previous); // The session goes back to its pool after an error.
         }
     }
 
@@ -143,18 +144,18 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     public List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
             throws XAException, SQLException {
         List<Xid> listed = Dialect.super.listPrepared(resource, wanted, ended);
-        List<Xid> over = new ArrayList<>();
+        List<Xid> completed = new ArrayList<>();
         for (Xid branch : listed) {
             if (ended.isSeen(branch)) {
-                over.add(branch);
+                completed.add(branch);
             }
         }
-        if (over.isEmpty()) {
+        if (completed.isEmpty()) {
             return listed;
         }
         // A branch may have ended between the listing and the check of its row.
         List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
-        for (Xid branch : over) {
+        for (Xid branch : completed) {
             listed.remove(branch);
             if (stillListed.stream().anyMatch(still -> isSame(still, branch))) {
                 LOG.warn(

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class H2Guard implements DatabaseGuard {
 
     /** The connection methods that may end a transaction. */
-    private static final Set<String> ENDS =
+    private static final Set<String> TRANSACTION_ENDING_METHODS =
             Set.of("commit", "rollback", "setAutoCommit", "setTransactionIsolation", "close", "abort");
 
-    private final ReentrantLock turn = new ReentrantLock(true);
+    private final ReentrantLock lock = new ReentrantLock(true);
 
     /** A call that runs while no other connection is ending a transaction. */
     @FunctionalInterface
@@ -49,18 +49,19 @@ final class H2Guard implements DatabaseGuard {
             case "prepareStatement", "prepareCall" ->
                 statement(connection, (Connection) proxy, (String) args[0], method, args);
             default ->
-                ENDS.contains(method.getName())
-                        ? alone(() -> JdbcProxies.pass(connection, method, args))
-                        : JdbcProxies.pass(connection, method, args);
+                TRANSACTION_ENDING_METHODS.contains(method.getName())
+                        ? withLock(() -> JdbcProxies.forward(connection, method, args))
+                        : JdbcProxies.forward(connection, method, args);
         });
     }
 
     @Override
     public XAConnection xaConnection(XAConnection connection) {
         return JdbcProxies.of(XAConnection.class, connection, (proxy, method, args) -> switch (method.getName()) {
-            case "getConnection" -> connection((Connection) Objects.requireNonNull(alone(connection::getConnection)));
+            case "getConnection" ->
+                connection((Connection) Objects.requireNonNull(withLock(connection::getConnection)));
             case "getXAResource" -> resource(connection.getXAResource());
-            default -> alone(() -> JdbcProxies.pass(connection, method, args));
+            default -> withLock(() -> JdbcProxies.forward(connection, method, args));
         });
     }
 
@@ -68,25 +69,25 @@ final class H2Guard implements DatabaseGuard {
         return JdbcProxies.of(
                 XAResource.class,
                 resource,
-                (proxy, method, args) -> alone(() -> JdbcProxies.pass(resource, method, args)));
+                (proxy, method, args) -> withLock(() -> JdbcProxies.forward(resource, method, args)));
     }
 
     private Statement statement(Connection target, Connection proxy, String prepared, Method method, Object[] args)
             throws Throwable {
-        Statement statement = (Statement) Objects.requireNonNull(JdbcProxies.pass(target, method, args));
+        Statement statement = (Statement) Objects.requireNonNull(JdbcProxies.forward(target, method, args));
         return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
-                (self, called, with) -> switch (called.getName()) {
+                (self, called, arguments) -> switch (called.getName()) {
                     case "getConnection" -> proxy;
                     case "execute", "executeUpdate", "executeLargeUpdate", "executeQuery" -> {
-                        String sql = with != null && with[0] instanceof String named ? named : prepared;
+                        String sql = arguments != null && arguments[0] instanceof String named ? named : prepared;
                         yield !target.getAutoCommit() || isRead(sql)
-                                ? JdbcProxies.pass(statement, called, with)
-                                : change(target, statement, called, with);
+                                ? JdbcProxies.forward(statement, called, arguments)
+                                : executeChange(target, statement, called, arguments);
                     }
-                    case "executeBatch", "executeLargeBatch" -> change(target, statement, called, with);
-                    default -> JdbcProxies.pass(statement, called, with);
+                    case "executeBatch", "executeLargeBatch" -> executeChange(target, statement, called, arguments);
+                    default -> JdbcProxies.forward(statement, called, arguments);
                 });
     }
 
@@ -95,15 +96,15 @@ final class H2Guard implements DatabaseGuard {
         return SqlEffect.of(sql) == SqlEffect.READS;
     }
 
-    private @Nullable Object change(Connection connection, Statement statement, Method method, Object @Nullable [] args)
-            throws Throwable {
+    private @Nullable Object executeChange(
+            Connection connection, Statement statement, Method method, Object @Nullable [] args) throws Throwable {
         if (!connection.getAutoCommit()) {
-            return JdbcProxies.pass(statement, method, args);
+            return JdbcProxies.forward(statement, method, args);
         }
         connection.setAutoCommit(false);
         try {
-            Object result = JdbcProxies.pass(statement, method, args);
-            alone(() -> {
+            Object result = JdbcProxies.forward(statement, method, args);
+            withLock(() -> {
                 connection.commit();
                 return null;
             });
@@ -112,7 +113,7 @@ final class H2Guard implements DatabaseGuard {
             rollBack(connection, failure);
             throw failure;
         } finally {
-            alone(() -> {
+            withLock(() -> {
                 connection.setAutoCommit(true);
                 return null;
             });
@@ -120,7 +121,7 @@ final class H2Guard implements DatabaseGuard {
     }
 
     private void rollBack(Connection connection, Throwable failure) throws Throwable {
-        alone(() -> {
+        withLock(() -> {
             try {
                 connection.rollback();
             } catch (SQLException e) {
@@ -130,12 +131,12 @@ final class H2Guard implements DatabaseGuard {
         });
     }
 
-    private @Nullable Object alone(JdbcCall call) throws Throwable {
-        turn.lock();
+    private @Nullable Object withLock(JdbcCall call) throws Throwable {
+        lock.lock();
         try {
             return call.run();
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 }

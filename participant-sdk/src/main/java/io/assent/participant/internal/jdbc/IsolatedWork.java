@@ -19,7 +19,7 @@ final class IsolatedWork {
     private IsolatedWork() {}
 
     /** Returns whether such code is running on this thread. */
-    static boolean isUnderWay() {
+    static boolean isInProgress() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.limit(MAX_FRAMES).anyMatch(frame -> CALLERS.contains(frame.getClassName())));
     }

@@ -15,21 +15,21 @@ final class JdbcProxies {
      * Creates a proxy of the given type with identity-based equality.
      *
      * @param target the proxied object, which provides {@code toString}
-     * @param calls handles the intercepted calls
+     * @param handler handles the intercepted calls
      */
-    static <T> T of(Class<T> type, Object target, InvocationHandler calls) {
+    static <T> T of(Class<T> type, Object target, InvocationHandler handler) {
         InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
             case "equals" -> proxy == args[0];
             case "hashCode" -> System.identityHashCode(proxy);
             case "toString" -> target.toString();
-            default -> calls.invoke(proxy, method, args);
+            default -> handler.invoke(proxy, method, args);
         };
         return type.cast(
                 Proxy.newProxyInstance(JdbcProxies.class.getClassLoader(), new Class<?>[] {type}, withIdentity));
     }
 
     /** Invokes the method on the target, and rethrows the target's own exception. */
-    static @Nullable Object pass(Object target, Method method, Object @Nullable [] args) throws Throwable {
+    static @Nullable Object forward(Object target, Method method, Object @Nullable [] args) throws Throwable {
         try {
             return method.invoke(target, args);
         } catch (InvocationTargetException e) {

@@ -22,11 +22,11 @@ final class JdbcUrl {
      *
      * @param type the class name of the XA data source, because each driver parses URLs differently
      */
-    static String with(String url, Properties properties, String type) {
+    static String withProperties(String url, Properties properties, String type) {
         StringBuilder all = new StringBuilder(url);
         for (String name : properties.stringPropertyNames()) {
             // If both specify a value, MySQL's driver prefers the property and the other drivers prefer the URL.
-            if (type.startsWith("com.mysql.") || !isNamed(url, name)) {
+            if (type.startsWith("com.mysql.") || !hasParameter(url, name)) {
                 String value = properties.getProperty(name);
                 if (url.startsWith(H2)) {
                     all.append(';')
@@ -42,7 +42,7 @@ final class JdbcUrl {
         return all.toString();
     }
 
-    private static boolean isNamed(String url, String name) {
+    private static boolean hasParameter(String url, String name) {
         return Pattern.compile("[?&;]" + Pattern.quote(name) + "(=|&|;|$)", Pattern.CASE_INSENSITIVE)
                 .matcher(url)
                 .find();

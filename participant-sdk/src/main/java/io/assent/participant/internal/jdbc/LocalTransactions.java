@@ -24,7 +24,7 @@ final class LocalTransactions {
     private final Dialect dialect;
 
     /** The data source's default isolation level, or {@link Connection#TRANSACTION_NONE} until it is known. */
-    private volatile int usualIsolation = Connection.TRANSACTION_NONE;
+    private volatile int defaultIsolation = Connection.TRANSACTION_NONE;
 
     LocalTransactions(DataSource dataSource, Dialect dialect) {
         this.dataSource = dataSource;
@@ -38,17 +38,17 @@ final class LocalTransactions {
      */
     <T extends @Nullable Object> T run(Work<T> work) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            if (usualIsolation == Connection.TRANSACTION_NONE) {
-                usualIsolation = connection.getTransactionIsolation();
+            if (defaultIsolation == Connection.TRANSACTION_NONE) {
+                defaultIsolation = connection.getTransactionIsolation();
             }
-            if (dialect.seesLatest(usualIsolation)) {
+            if (dialect.seesLatest(defaultIsolation)) {
                 return run(connection, work);
             }
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
             try {
                 return run(connection, work);
             } finally {
-                connection.setTransactionIsolation(usualIsolation);
+                connection.setTransactionIsolation(defaultIsolation);
             }
         }
     }

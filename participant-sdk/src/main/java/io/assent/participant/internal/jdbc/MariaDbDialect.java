@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.Locale;
 
 /** The dialect for MariaDB. It requires 10.5, the first version in which a prepared branch outlives its connection. */
-final class MariaDbDialect extends MySqlFamily {
+final class MariaDbDialect extends AbstractMySqlDialect {
 
-    private static final int FIRST_MAJOR = 10;
-    private static final int FIRST_MINOR = 5;
+    private static final int MIN_MAJOR_VERSION = 10;
+    private static final int MIN_MINOR_VERSION = 5;
 
     @Override
     public String name() {
@@ -19,7 +19,7 @@ final class MariaDbDialect extends MySqlFamily {
 
     @Override
     public String versions() {
-        return "MariaDB " + FIRST_MAJOR + "." + FIRST_MINOR + " and later";
+        return "MariaDB " + MIN_MAJOR_VERSION + "." + MIN_MINOR_VERSION + " and later";
     }
 
     @Override
@@ -36,7 +36,7 @@ final class MariaDbDialect extends MySqlFamily {
 
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        requireVersion(connection, FIRST_MAJOR, FIRST_MINOR, 0);
+        requireVersion(connection, MIN_MAJOR_VERSION, MIN_MINOR_VERSION, 0);
         checkDurability(connection);
     }
 
@@ -46,10 +46,10 @@ final class MariaDbDialect extends MySqlFamily {
     }
 
     @Override
-    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+    public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
         Sql.execute(
                 connection,
-                "SET STATEMENT innodb_lock_wait_timeout = " + wholeSeconds(atMost) + " FOR " + insert,
+                "SET STATEMENT innodb_lock_wait_timeout = " + wholeSeconds(timeout) + " FOR " + insert,
                 values);
     }
 }

@@ -13,7 +13,7 @@ import org.springframework.util.ReflectionUtils;
  * The dialect for MySQL. It requires 8.0.30, the first version in which prepared transactions are consistent with the
  * binary log after a crash.
  */
-final class MySqlDialect extends MySqlFamily {
+final class MySqlDialect extends AbstractMySqlDialect {
 
     private volatile Prepared prepared = Prepared.BOUND_TO_CONNECTION;
 
@@ -57,12 +57,12 @@ final class MySqlDialect extends MySqlFamily {
 
     /** MySQL ignores an optimizer hint for this variable, so it is set for the session and then restored. */
     @Override
-    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+    public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
         String restore = "SET SESSION innodb_lock_wait_timeout = @assent_lock_wait_timeout";
         Sql.execute(
                 connection,
                 "SET @assent_lock_wait_timeout = @@SESSION.innodb_lock_wait_timeout,"
-                        + " SESSION innodb_lock_wait_timeout = " + wholeSeconds(atMost));
+                        + " SESSION innodb_lock_wait_timeout = " + wholeSeconds(timeout));
         try {
             Sql.execute(connection, insert, values);
         } catch (SQLException failure) {

@@ -37,9 +37,9 @@ final class OutsideConnection {
             return "unwrap".equals(method.getName()) ? dataSource : (Object) true;
         }
         if ("close".equals(method.getName())) {
-            session.leave();
+            session.reset();
         }
-        Object result = JdbcProxies.pass(target, method, args);
+        Object result = JdbcProxies.forward(target, method, args);
         if (!(result instanceof Statement statement)) {
             return result;
         }
@@ -47,31 +47,31 @@ final class OutsideConnection {
         return JdbcProxies.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
-                (self, called, with) -> "getConnection".equals(called.getName())
+                (self, called, arguments) -> "getConnection".equals(called.getName())
                         ? proxy
-                        : onStatement(statement, prepared, called, with));
+                        : onStatement(statement, prepared, called, arguments));
     }
 
     private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
             throws Throwable {
         if (!method.getName().startsWith("execute") && !"addBatch".equals(method.getName())) {
-            return JdbcProxies.pass(statement, method, args);
+            return JdbcProxies.forward(statement, method, args);
         }
         if (TransactionContext.current() == null) {
             session.set(false);
-            return JdbcProxies.pass(statement, method, args);
+            return JdbcProxies.forward(statement, method, args);
         }
         String sql = args != null && args[0] instanceof String given ? given : prepared;
         SqlEffect effect = SqlEffect.of(sql);
         if (effect == SqlEffect.CHANGES || isUpdatable(statement)) {
-            dataSource.refuseChange(sql);
+            dataSource.rejectChange(sql);
         }
         session.set(effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql) && !dataSource.mayChange());
         try {
-            return JdbcProxies.pass(statement, method, args);
+            return JdbcProxies.forward(statement, method, args);
         } catch (SQLException e) {
-            if (session.hasRefused(e)) {
-                dataSource.refuseChange(sql);
+            if (session.isReadOnlyViolation(e)) {
+                dataSource.rejectChange(sql);
             }
             throw e;
         }

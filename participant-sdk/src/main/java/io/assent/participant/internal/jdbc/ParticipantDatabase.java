@@ -60,22 +60,24 @@ public final class ParticipantDatabase implements AutoCloseable {
             throws SQLException {
         this.participant = settings.participant();
         this.dataSource = PoolLocator.locate(bean, name, settings.bypassWrappers());
-        PoolSettings like = PoolSettings.of(dataSource.target());
-        int connections = Objects.requireNonNullElse(settings.connections(), like.size());
+        PoolSettings poolSettings = PoolSettings.of(dataSource.target());
+        int connections = Objects.requireNonNullElse(settings.connections(), poolSettings.size());
         try (Connection connection = dataSource.target().getConnection()) {
             this.dialect = Dialects.of(connection);
             dialect.makeReady(connection, connections);
         }
         dataSource.guardWith(dialect.guard());
-        if (like.url() != null) {
-            dialect.checkUrl(like.url());
+        if (poolSettings.url() != null) {
+            dialect.checkUrl(poolSettings.url());
         }
         this.pool = new XaPool(
-                xaDataSource != null ? () -> xaDataSource : XaDataSources.like(like, name, settings.timeout()),
+                xaDataSource != null
+                        ? () -> xaDataSource
+                        : XaDataSources.forPool(poolSettings, name, settings.timeout()),
                 dialect,
                 "assent-" + participant,
                 connections,
-                like,
+                poolSettings,
                 settings.timeout());
     }
 
@@ -101,7 +103,7 @@ public final class ParticipantDatabase implements AutoCloseable {
 
     /** Returns whether the participant's tables exist. */
     public boolean hasTables() throws SQLException {
-        return Schema.isIn(pool.spares());
+        return Schema.existsIn(pool.spares());
     }
 
     /**

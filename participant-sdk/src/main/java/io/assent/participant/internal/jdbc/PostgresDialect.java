@@ -11,7 +11,7 @@ import java.util.Set;
 /** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
 final class PostgresDialect implements Dialect, BuiltInDialect {
 
-    private static final int FIRST_VERSION = 13;
+    private static final int MIN_VERSION = 13;
 
     private static final String DUPLICATE_KEY = "23505";
 
@@ -21,7 +21,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
     /**
      * Whether {@code synchronous_commit} is off, so that commits are by default acknowledged before they are durable.
      */
-    private volatile boolean acknowledgesEarly;
+    private volatile boolean asynchronousCommit;
 
     @Override
     public String name() {
@@ -30,7 +30,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
 
     @Override
     public String versions() {
-        return "PostgreSQL " + FIRST_VERSION + " and later";
+        return "PostgreSQL " + MIN_VERSION + " and later";
     }
 
     @Override
@@ -40,18 +40,18 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
 
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        Sql.requireVersion(connection, FIRST_VERSION, 0, this);
-        long preparable = Sql.number(connection, "SELECT current_setting('max_prepared_transactions')::int");
-        if (preparable < branches) {
+        Sql.requireVersion(connection, MIN_VERSION, 0, this);
+        long maxPrepared = Sql.number(connection, "SELECT current_setting('max_prepared_transactions')::int");
+        if (maxPrepared < branches) {
             throw new StartupRefusedException(
-                    "PostgreSQL allows " + preparable
+                    "PostgreSQL allows " + maxPrepared
                             + " concurrent prepared transactions (max_prepared_transactions), but this"
                             + " instance may need " + branches + ".",
                     "Set max_prepared_transactions to at least " + branches
                             + " for each instance of the service and restart the server, or set"
                             + " assent.participant.connections to a smaller number.");
         }
-        acknowledgesEarly =
+        asynchronousCommit =
                 "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
     }
 
@@ -65,12 +65,12 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
      * fails, the transaction ends and the limit with it.
      */
     @Override
-    public void insert(Connection connection, Duration atMost, String insert, String... values) throws SQLException {
+    public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
         Sql.execute(
                 connection,
-                (acknowledgesEarly ? "SET LOCAL synchronous_commit TO on; " : "")
+                (asynchronousCommit ? "SET LOCAL synchronous_commit TO on; " : "")
                         + "SELECT set_config('assent.lock_timeout', current_setting('lock_timeout'), true),"
-                        + " set_config('lock_timeout', '" + atMost.toMillis() + "', true); "
+                        + " set_config('lock_timeout', '" + timeout.toMillis() + "', true); "
                         + insert
                         + "; SELECT set_config('lock_timeout', current_setting('assent.lock_timeout'), true)",
                 values);

@@ -26,10 +26,10 @@ final class ReadOnlySession {
             Map.of("PostgreSQL", "SET SESSION CHARACTERISTICS AS TRANSACTION ", "MariaDB", SESSION, "MySQL", SESSION);
 
     /** The standard SQL state for a write in a read-only transaction, which all engines use. */
-    private static final String REFUSED = "25006";
+    private static final String READ_ONLY_SQL_STATE = "25006";
 
     private static final Pattern CALL = Pattern.compile("([\\p{L}_][\\p{L}\\p{N}_$]*+|[\"`])\\s*\\(");
-    private static final Set<String> HARMLESS = Set.of(
+    private static final Set<String> SAFE_KEYWORDS = Set.of(
             ("SELECT FROM WHERE AND OR NOT IN EXISTS ANY ALL AS ON BY JOIN USING HAVING UNION VALUES WITH OVER WHEN THEN ELSE"
                             + " COUNT SUM MIN MAX AVG COALESCE NULLIF CAST EXTRACT LOWER UPPER TRIM SUBSTRING LENGTH CONCAT ABS"
                             + " ROUND NOW")
@@ -48,7 +48,7 @@ final class ReadOnlySession {
     static boolean isNeededFor(String sql) {
         Matcher calls = CALL.matcher(sql);
         while (calls.find()) {
-            if (!HARMLESS.contains(calls.group(1).toUpperCase(Locale.ROOT))) {
+            if (!SAFE_KEYWORDS.contains(calls.group(1).toUpperCase(Locale.ROOT))) {
                 return true;
             }
         }
@@ -56,27 +56,27 @@ final class ReadOnlySession {
     }
 
     /** Switches the session to read-only or read-write. Has no effect inside a transaction. */
-    void set(boolean onlyReads) throws SQLException {
-        if (readOnly == onlyReads || !connection.getAutoCommit() || onlyReads && connection.isReadOnly()) {
+    void set(boolean wanted) throws SQLException {
+        if (readOnly == wanted || !connection.getAutoCommit() || wanted && connection.isReadOnly()) {
             return;
         }
-        String words = ENGINES.get(connection.getMetaData().getDatabaseProductName());
-        if (words == null) {
+        String command = ENGINES.get(connection.getMetaData().getDatabaseProductName());
+        if (command == null) {
             return;
         }
         try (Statement statement = connection.createStatement()) {
-            statement.execute(words + (onlyReads ? "READ ONLY" : "READ WRITE"));
-            readOnly = onlyReads;
+            statement.execute(command + (wanted ? "READ ONLY" : "READ WRITE"));
+            readOnly = wanted;
         }
     }
 
     /** Returns whether the database rejected a write because this class made the session read-only. */
-    boolean hasRefused(SQLException failure) {
-        return readOnly && REFUSED.equals(failure.getSQLState());
+    boolean isReadOnlyViolation(SQLException failure) {
+        return readOnly && READ_ONLY_SQL_STATE.equals(failure.getSQLState());
     }
 
     /** Restores read-write mode before the connection returns to its pool, or aborts the connection if that fails. */
-    void leave() throws SQLException {
+    void reset() throws SQLException {
         try {
             set(false);
         } catch (SQLException e) {

@@ -47,7 +47,7 @@ public enum Schema {
                 }
                 return;
             } catch (ScriptException e) {
-                if (isThere(connection)) {
+                if (tablesExist(connection)) {
                     return; // Another instance was faster, or the tables are there and the user may not create any.
                 }
                 if (left == 0) {
@@ -61,19 +61,19 @@ public enum Schema {
     }
 
     /** Returns whether all tables exist, because a participant or a migration tool has created them. */
-    static boolean isIn(DataSource dataSource) throws SQLException {
+    static boolean existsIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            boolean found = isThere(connection);
+            boolean found = tablesExist(connection);
             rollBack(connection);
             return found;
         }
     }
 
-    private static boolean isThere(Connection connection) throws SQLException {
+    private static boolean tablesExist(Connection connection) throws SQLException {
         rollBack(connection);
         try {
             for (String table : TABLES) {
-                look(connection, table);
+                probe(connection, table);
             }
             return true;
         } catch (SQLException e) {
@@ -88,14 +88,14 @@ public enum Schema {
         }
     }
 
-    private static void look(Connection connection, String table) throws SQLException {
+    private static void probe(Connection connection, String table) throws SQLException {
         Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");
     }
 
     private static void validate(Connection connection, Dialect dialect) {
         for (String table : TABLES) {
             try {
-                look(connection, table);
+                probe(connection, table);
             } catch (SQLException e) {
                 throw new StartupRefusedException(
                         "The participant's table " + table + " is missing or cannot be read (" + e.getMessage() + ").",

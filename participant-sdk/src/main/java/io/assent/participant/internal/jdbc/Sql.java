@@ -66,11 +66,11 @@ final class Sql {
 
     /** Fails startup if the database is older than the given version. */
     static void requireVersion(Connection connection, int major, int minor, Dialect dialect) throws SQLException {
-        int hasMajor = connection.getMetaData().getDatabaseMajorVersion();
-        int hasMinor = connection.getMetaData().getDatabaseMinorVersion();
-        if (hasMajor < major || hasMajor == major && hasMinor < minor) {
+        int actualMajor = connection.getMetaData().getDatabaseMajorVersion();
+        int actualMinor = connection.getMetaData().getDatabaseMinorVersion();
+        if (actualMajor < major || actualMajor == major && actualMinor < minor) {
             throw new StartupRefusedException(
-                    "The SDK does not support this database version: " + hasMajor + "." + hasMinor + ".",
+                    "The SDK does not support this database version: " + actualMajor + "." + actualMinor + ".",
                     "Use " + dialect.versions() + ".");
         }
     }

@@ -23,18 +23,18 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
 
     private static final Set<String> QUERIES =
             Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC");
-    private static final Set<String> OF_SESSION =
+    private static final Set<String> SESSION_COMMANDS =
             Set.of("SET", "RESET", "USE", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE");
     private static final Set<String> CHANGING = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
     private static final Set<String> LOCKING = Set.of("UPDATE", "SHARE", "NO", "KEY");
 
-    private static final String REST = "|--[^\\n]*+|/\\*(?!M?!).*?\\*/|\"[^\"]*+\"|`[^`]*+`"
+    private static final String OTHER_TOKENS = "|--[^\\n]*+|/\\*(?!M?!).*?\\*/|\"[^\"]*+\"|`[^`]*+`"
             + "|\\$(?<tag>(?:[A-Za-z_]\\w*+)?)\\$.*?\\$\\k<tag>\\$|(?<word>[\\p{L}_][\\p{L}\\p{N}_$]*+)|\\S";
-    private static final Pattern STANDARD = Pattern.compile("'[^']*+'" + REST, Pattern.DOTALL);
+    private static final Pattern STANDARD = Pattern.compile("'[^']*+'" + OTHER_TOKENS, Pattern.DOTALL);
 
     /** The syntax in which a backslash escapes a quote inside a string, as in MariaDB. */
     private static final Pattern WITH_ESCAPES =
-            Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + REST, Pattern.DOTALL);
+            Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + OTHER_TOKENS, Pattern.DOTALL);
 
     private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
 
@@ -54,7 +54,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
 
         private final String sql;
         private final Matcher tokens;
-        private final boolean several;
+        private final boolean multipleStatements;
         private final List<List<String>> statements = new ArrayList<>();
         private List<String> statement = List.of();
         private String beforeLast = START;
@@ -64,12 +64,13 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
         Reader(Pattern syntax, String sql) {
             this.sql = sql;
             this.tokens = syntax.matcher(sql);
-            this.several = sql.indexOf(';') >= 0;
+            this.multipleStatements = sql.indexOf(';') >= 0;
         }
 
         SqlEffect read() {
             SqlEffect effect = READS;
-            while ((effect != CHANGES || several || statement.isEmpty() || keepsOptions()) && tokens.find()) {
+            while ((effect != CHANGES || multipleStatements || statement.isEmpty() || keepsOptions())
+                    && tokens.find()) {
                 String text = tokens.group();
                 if (text.startsWith("--") || text.startsWith("/*") && text.length() > 1) {
                     continue;
@@ -80,7 +81,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
                 }
                 String word = tokens.group("word");
                 String token = word != null ? word.toUpperCase(Locale.ROOT) : text.length() > 1 ? "'" : text;
-                effect = effect.max(last.equals(START) ? first(token) : further(token));
+                effect = effect.max(last.equals(START) ? effectOfFirstToken(token) : effectOfLaterToken(token));
                 collect(token, word != null);
                 if (";".equals(token)) {
                     beforeLast = START;
@@ -114,13 +115,13 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
             }
         }
 
-        private SqlEffect first(String token) {
+        private SqlEffect effectOfFirstToken(String token) {
             explained = "EXPLAIN".equals(token);
             boolean harmless = QUERIES.contains(token) || "(".equals(token) || ";".equals(token);
-            return harmless ? READS : OF_SESSION.contains(token) ? TOUCHES_NO_ROW : CHANGES;
+            return harmless ? READS : SESSION_COMMANDS.contains(token) ? TOUCHES_NO_ROW : CHANGES;
         }
 
-        private SqlEffect further(String token) {
+        private SqlEffect effectOfLaterToken(String token) {
             boolean named = Character.isLetter(token.charAt(0)) || "'".equals(token) || "_".equals(token);
             boolean begins = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
             boolean changes = CHANGING.contains(last) && begins && named;
@@ -129,8 +130,8 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
             if (changes || locks || "INTO".equals(token)) {
                 return CHANGES;
             }
-            boolean numbers = "NEXTVAL".equals(token) || "NEXT".equals(last) && "VALUE".equals(token);
-            return numbers ? TOUCHES_NO_ROW : READS;
+            boolean advancesSequence = "NEXTVAL".equals(token) || "NEXT".equals(last) && "VALUE".equals(token);
+            return advancesSequence ? TOUCHES_NO_ROW : READS;
         }
     }
 }

@@ -5,7 +5,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.branch.BranchRead;
 import io.assent.participant.internal.branch.InterceptedDataSource;
-import io.assent.participant.internal.branch.OutsideWork;
+import io.assent.participant.internal.branch.OutsideWorkErrors;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -35,7 +35,7 @@ final class WatchedDataSource {
     private final DataSource target;
     private final String name;
     private final UnitsOfWork units;
-    private final OutsideWork outsideWork;
+    private final OutsideWorkErrors outsideWork;
     private volatile DatabaseGuard guard = DatabaseGuard.NONE;
     private volatile @Nullable DatabaseTraits participant;
 
@@ -43,7 +43,7 @@ final class WatchedDataSource {
         this.target = target;
         this.name = name;
         this.units = units;
-        this.outsideWork = new OutsideWork(units);
+        this.outsideWork = new OutsideWorkErrors(units);
     }
 
     /** Returns a proxy of the data source. It has the same class, if that class can be extended. */
@@ -95,11 +95,11 @@ final class WatchedDataSource {
 
     /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
     boolean mayChange() {
-        return units.mayCommitAlone() || IsolatedWork.isUnderWay();
+        return units.mayCommitIndependently() || IsolatedWork.isInProgress();
     }
 
     /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
-    void refuseChange(String sql) {
+    void rejectChange(String sql) {
         if (TransactionContext.current() != null && !mayChange()) {
             throw changeOutsideUnit(sql);
         }
@@ -127,7 +127,7 @@ final class WatchedDataSource {
             return outside(pool);
         }
         // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
-        if ((session.isReading() || session.hasConnection()) && IsolatedWork.isUnderWay()) {
+        if ((session.isReading() || session.hasConnection()) && IsolatedWork.isInProgress()) {
             session.endIfReading();
             return guard.connection(pool.open());
         }

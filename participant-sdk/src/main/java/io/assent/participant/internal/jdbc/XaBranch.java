@@ -41,7 +41,7 @@ final class XaBranch implements ResourceBranch {
     /** Whether XA end has been called. H2 allows a second call, but other engines do not. */
     private boolean ended;
 
-    private @Nullable String objection;
+    private @Nullable String failureReason;
 
     XaBranch(BranchXid xid, XaDatabase database) {
         this.xid = xid;
@@ -50,9 +50,9 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public Optional<Obstacle> begin(Opening opening) {
-        Optional<Obstacle> closed = opening.open() ? open(opening) : Optional.empty();
-        if (closed.isPresent()) {
-            return closed;
+        Optional<Obstacle> openFailure = opening.open() ? open(opening) : Optional.empty();
+        if (openFailure.isPresent()) {
+            return openFailure;
         }
         limitOwnCalls();
         Optional<Obstacle> obstacle = insertRow(opening);
@@ -73,7 +73,7 @@ final class XaBranch implements ResourceBranch {
         if (!needsRow || rowInserted) {
             return Optional.empty();
         }
-        Optional<Obstacle> obstacle = database.facts().insertInside(connection(), xid.transaction());
+        Optional<Obstacle> obstacle = database.facts().insertInBranch(connection(), xid.transaction());
         rowInserted = obstacle.isEmpty();
         if (obstacle.isPresent() && opening.open()) {
             rollBackLive();
@@ -102,7 +102,7 @@ final class XaBranch implements ResourceBranch {
             return Optional.empty();
         } catch (SQLException | XAException e) {
             opened.discard();
-            if (e instanceof XAException refusal && refusal.errorCode == XAException.XAER_DUPID) {
+            if (e instanceof XAException failure && failure.errorCode == XAException.XAER_DUPID) {
                 return Optional.of(Obstacle.KEY_HELD); // MariaDB detects that another session uses this XID.
             }
             LOG.warn("Failed to open a branch: transaction={}", xid.transaction(), e);
@@ -123,58 +123,58 @@ final class XaBranch implements ResourceBranch {
     public boolean isIntact() {
         limitOwnCalls();
         try {
-            return !rowInserted || database.facts().isInside(connection(), xid.transaction());
+            return !rowInserted || database.facts().isVisibleInBranch(connection(), xid.transaction());
         } catch (SQLException e) {
             LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
-            objection = e.getMessage();
+            failureReason = e.getMessage();
             return false;
         }
     }
 
     @Override
     public Optional<String> objection() {
-        return Optional.ofNullable(objection);
+        return Optional.ofNullable(failureReason);
     }
 
     @Override
     public PrepareResult prepare() {
-        objection = null;
+        failureReason = null;
         XaLease open = lease;
         if (open == null) {
-            return refuse("the branch has lost its connection");
+            return failPrepare("the branch has lost its connection");
         }
         if (!rowInserted) {
-            return leaveReadOnly(open);
+            return completeReadOnly(open);
         }
         if (!isIntact()) {
-            return refuse(notIntact());
+            return failPrepare(describeDamage());
         }
         try {
             endWork(open, XAResource.TMSUCCESS);
         } catch (XAException e) {
-            return refuse(words("XA end", e), e);
+            return failPrepare(describe("XA end", e), e);
         }
         return prepare(open);
     }
 
-    private String notIntact() {
+    private String describeDamage() {
         return "an error or a statement has rolled back or ended the branch's database transaction"
-                + (objection == null ? "" : ": " + objection);
+                + (failureReason == null ? "" : ": " + failureReason);
     }
 
     private PrepareResult prepare(XaLease open) {
         try {
-            int answer = open.session().resource().prepare(xid);
-            if (answer != XAResource.XA_OK) {
-                refuse("XA prepare returned " + answer);
+            int result = open.session().resource().prepare(xid);
+            if (result != XAResource.XA_OK) {
+                failPrepare("XA prepare returned " + result);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
             }
         } catch (XAException e) {
-            PrepareResult refused = refuse(words("XA prepare", e), e);
-            return saysRolledBack(e) ? refused : PrepareResult.UNKNOWN;
+            PrepareResult failed = failPrepare(describe("XA prepare", e), e);
+            return isRollback(e) ? failed : PrepareResult.UNKNOWN;
         }
         switch (database.dialect().prepared()) {
-            case LOST_WITH_CONNECTION -> open.session().promise();
+            case LOST_WITH_CONNECTION -> open.session().markPrepared();
             case BOUND_TO_CONNECTION -> {}
             case FREE -> release(open);
         }
@@ -182,26 +182,26 @@ final class XaBranch implements ResourceBranch {
     }
 
     /** Ends a read-only branch. It has no row to prove a commit, so it fails if it has written anything. */
-    private PrepareResult leaveReadOnly(XaLease open) {
+    private PrepareResult completeReadOnly(XaLease open) {
         limitOwnCalls();
         try {
             if (database.dialect().hasUncommittedChanges(open.connection())) {
-                return refuse("the branch modified data although all of its methods are declared read-only");
+                return failPrepare("the branch modified data although all of its methods are declared read-only");
             }
         } catch (SQLException e) {
-            return refuse("the check for uncommitted changes failed: " + e.getMessage(), e);
+            return failPrepare("the check for uncommitted changes failed: " + e.getMessage(), e);
         }
         rollBackLive();
         return PrepareResult.READ_ONLY;
     }
 
-    private PrepareResult refuse(String why) {
-        return refuse(why, null);
+    private PrepareResult failPrepare(String reason) {
+        return failPrepare(reason, null);
     }
 
-    private PrepareResult refuse(String why, @Nullable Exception cause) {
-        LOG.warn("Failed to prepare a branch: transaction={}: {}", xid.transaction(), why, cause);
-        objection = why;
+    private PrepareResult failPrepare(String reason, @Nullable Exception cause) {
+        LOG.warn("Failed to prepare a branch: transaction={}: {}", xid.transaction(), reason, cause);
+        failureReason = reason;
         return PrepareResult.FAILED;
     }
 
@@ -213,12 +213,12 @@ final class XaBranch implements ResourceBranch {
     }
 
     /** Describes an XA failure, preferring the database's message because it is more informative than the driver's. */
-    private static String words(String step, XAException e) {
-        String said = e.getCause() instanceof SQLException cause ? cause.getMessage() : e.getMessage();
-        return step + " failed with code " + e.errorCode + (said == null ? "" : ": " + said);
+    private static String describe(String step, XAException e) {
+        String message = e.getCause() instanceof SQLException cause ? cause.getMessage() : e.getMessage();
+        return step + " failed with code " + e.errorCode + (message == null ? "" : ": " + message);
     }
 
-    private static boolean saysRolledBack(XAException e) {
+    private static boolean isRollback(XAException e) {
         return e.errorCode >= XAException.XA_RBBASE && e.errorCode <= XAException.XA_RBEND;
     }
 
@@ -226,16 +226,16 @@ final class XaBranch implements ResourceBranch {
     public boolean commitPrepared() {
         XaLease held = lease;
         return held == null
-                ? database.endElsewhere(xid, spare -> spare.commit(xid, false))
+                ? database.completeOnSpare(xid, spare -> spare.commit(xid, false))
                 : end(held, resource -> resource.commit(xid, false));
     }
 
     @Override
     public boolean commitOnePhase() {
-        objection = null;
+        failureReason = null;
         XaLease held = lease;
         if (held == null || !isIntact()) {
-            objection = notIntact();
+            failureReason = describeDamage();
             return false;
         }
         return end(held, resource -> {
@@ -269,7 +269,7 @@ final class XaBranch implements ResourceBranch {
     @Override
     public void rollBack() {
         rollBackLive();
-        database.endElsewhere(xid, spare -> database.dialect().rollBackPrepared(spare, xid));
+        database.completeOnSpare(xid, spare -> database.dialect().rollBackPrepared(spare, xid));
     }
 
     @Override
@@ -297,8 +297,8 @@ final class XaBranch implements ResourceBranch {
         }
         if (database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
             FactsRead read = readOnce();
-            boolean nothing = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
-            if (!nothing && held.session().isOpen()) {
+            boolean absent = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
+            if (!absent && held.session().isOpen()) {
                 return read;
             }
         }
@@ -338,7 +338,7 @@ final class XaBranch implements ResourceBranch {
             call.on(held.session().resource());
         } catch (XAException e) {
             LOG.warn("Failed to complete a branch: transaction={} code={}", xid.transaction(), e.errorCode, e);
-            objection = words("XA completion", e);
+            failureReason = describe("XA completion", e);
             return false;
         }
         release(held);
@@ -348,7 +348,7 @@ final class XaBranch implements ResourceBranch {
     private void release(XaLease held) {
         lease = null;
         rowInserted = false;
-        held.giveBack();
+        held.release();
     }
 
     private void discard(XaLease held) {

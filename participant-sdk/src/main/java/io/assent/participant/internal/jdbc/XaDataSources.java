@@ -34,7 +34,7 @@ final class XaDataSources {
      * @param loginTimeout applies unless the URL sets one
      * @throws StartupRefusedException if the URL or the driver's XA data source is unknown
      */
-    static Supplier<XADataSource> like(PoolSettings pool, String name, Duration loginTimeout) {
+    static Supplier<XADataSource> forPool(PoolSettings pool, String name, Duration loginTimeout) {
         String url = pool.url();
         String type = url == null ? null : typeFor(pool.driver(), url);
         if (url == null || type == null) {
@@ -48,7 +48,7 @@ final class XaDataSources {
                             + " javax.sql.XADataSource.");
         }
         Class<?> xaType = ClassUtils.resolveClassName(type, null);
-        String fullUrl = JdbcUrl.with(url, pool.properties(), type);
+        String fullUrl = JdbcUrl.withProperties(url, pool.properties(), type);
         return () -> {
             XADataSource created = BeanUtils.instantiateClass(xaType, XADataSource.class);
             bind(created, fullUrl, pool.credentials().get());
@@ -76,8 +76,8 @@ final class XaDataSources {
                 .filter(known -> driver != null && driver.equals(known.getDriverClassName()))
                 .findFirst()
                 .orElse(DatabaseDriver.UNKNOWN);
-        DatabaseDriver inPlace = url.contains("permitMysqlScheme") ? DatabaseDriver.MARIADB : DatabaseDriver.UNKNOWN;
-        return Stream.of(ofPool, inPlace, DatabaseDriver.fromJdbcUrl(url))
+        DatabaseDriver substitute = url.contains("permitMysqlScheme") ? DatabaseDriver.MARIADB : DatabaseDriver.UNKNOWN;
+        return Stream.of(ofPool, substitute, DatabaseDriver.fromJdbcUrl(url))
                 .map(DatabaseDriver::getXaDataSourceClassName)
                 .filter(type -> type != null && ClassUtils.isPresent(type, null))
                 .findFirst()

@@ -24,9 +24,9 @@ import org.springframework.dao.DataAccessResourceFailureException;
 final class XaDatabase implements BranchResource {
 
     /** How long a server may take to notice that the connection of a prepared branch has closed. */
-    private static final Duration DETACHING = Duration.ofSeconds(2);
+    private static final Duration DETACH_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration PAUSE = Duration.ofMillis(20);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
     private static final Logger LOG = LoggerFactory.getLogger(XaDatabase.class);
 
@@ -95,7 +95,7 @@ final class XaDatabase implements BranchResource {
             XaLease spare = pool.borrowSpare();
             try {
                 Set<TransactionId> prepared = prepared(spare, wanted);
-                spare.giveBack();
+                spare.release();
                 return prepared;
             } catch (SQLException | XAException e) {
                 spare.discard();
@@ -142,37 +142,37 @@ final class XaDatabase implements BranchResource {
      *
      * @return whether the database confirmed the completion
      */
-    boolean endElsewhere(BranchXid xid, XaCall call) {
-        Deadline patience = Deadline.in(DETACHING);
-        Ending ending = tryOnSpare(xid, call);
-        while (ending == Ending.UNKNOWN_BRANCH
+    boolean completeOnSpare(BranchXid xid, XaCall call) {
+        Deadline deadline = Deadline.in(DETACH_TIMEOUT);
+        Completion completion = tryOnSpare(xid, call);
+        while (completion == Completion.UNKNOWN_BRANCH
                 && dialect.prepared() == Prepared.BOUND_TO_CONNECTION
-                && !patience.isOver()
+                && !deadline.isOver()
                 && isPrepared(xid.transaction())) {
-            LockSupport.parkNanos(PAUSE.toNanos());
-            ending = tryOnSpare(xid, call);
+            LockSupport.parkNanos(RETRY_DELAY.toNanos());
+            completion = tryOnSpare(xid, call);
         }
-        return ending == Ending.DONE;
+        return completion == Completion.DONE;
     }
 
-    private enum Ending {
+    private enum Completion {
         DONE,
         UNKNOWN_BRANCH,
         FAILED
     }
 
-    private Ending tryOnSpare(BranchXid xid, XaCall call) {
+    private Completion tryOnSpare(BranchXid xid, XaCall call) {
         try {
             XaLease spare = pool.borrowSpare();
             try {
                 call.on(spare.session().resource());
-                spare.giveBack();
-                return Ending.DONE;
+                spare.release();
+                return Completion.DONE;
             } catch (XAException | RuntimeException e) {
-                if (e instanceof XAException refusal && refusal.errorCode == XAException.XAER_NOTA) {
-                    spare.giveBack();
+                if (e instanceof XAException failure && failure.errorCode == XAException.XAER_NOTA) {
+                    spare.release();
                     LOG.debug("No such prepared branch: transaction={}", xid.transaction(), e);
-                    return Ending.UNKNOWN_BRANCH;
+                    return Completion.UNKNOWN_BRANCH;
                 }
                 spare.discard();
                 LOG.warn("Failed to complete a prepared branch: transaction={}", xid.transaction(), e);
@@ -183,7 +183,7 @@ final class XaDatabase implements BranchResource {
                     xid.transaction(),
                     e);
         }
-        return Ending.FAILED;
+        return Completion.FAILED;
     }
 
     @Override

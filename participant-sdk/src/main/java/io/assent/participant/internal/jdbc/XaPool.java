@@ -31,16 +31,16 @@ final class XaPool implements AutoCloseable {
     private final HikariDataSource pool;
     private final Semaphore branchPermits;
     private final Dialect dialect;
-    private final Duration wait;
+    private final Duration connectionTimeout;
     private final int branches;
-    private final AtomicInteger lent = new AtomicInteger();
+    private final AtomicInteger leased = new AtomicInteger();
 
     /**
      * Creates a pool that opens its first connection on demand.
      *
      * @param name the name in logs and metrics
      * @param branches how many branches may have a session at once, 1 or more
-     * @param like the settings of the application's pool
+     * @param settings the settings of the application's pool
      * @param timeout the time limit of XA calls and of the SDK's own statements
      */
     XaPool(
@@ -48,21 +48,21 @@ final class XaPool implements AutoCloseable {
             Dialect dialect,
             String name,
             int branches,
-            PoolSettings like,
+            PoolSettings settings,
             Duration timeout) {
         this.dialect = dialect;
         this.branches = branches;
-        this.wait = like.maxWait();
+        this.connectionTimeout = settings.maxWait();
         this.branchPermits = new Semaphore(branches, true);
         HikariConfig config = new HikariConfig();
-        config.setDataSource(new XaSessionSource(xaDataSource, dialect, like.initSql(), timeout));
+        config.setDataSource(new XaSessionSource(xaDataSource, dialect, settings.initSql(), timeout));
         config.setPoolName(name);
         config.setMaximumPoolSize(branches + SPARES);
         config.setMinimumIdle(1);
-        config.setConnectionTimeout(wait.toMillis());
+        config.setConnectionTimeout(connectionTimeout.toMillis());
         config.setInitializationFailTimeout(-1);
         config.setLeakDetectionThreshold(0); // A prepared branch may keep its session until the decision.
-        like.copy().accept(config);
+        settings.copy().accept(config);
         this.pool = new HikariDataSource(config);
     }
 
@@ -79,13 +79,13 @@ final class XaPool implements AutoCloseable {
     /**
      * Borrows a session for a branch.
      *
-     * @param atMost how long to wait for a session, capped by the pool's own limit
+     * @param maxWait how long to wait for a session, capped by the pool's own limit
      * @throws SQLException if no session becomes available in time or none can be opened
      */
-    XaLease borrow(Duration atMost) throws SQLException {
-        Duration patience = atMost.compareTo(wait) < 0 ? atMost : wait;
+    XaLease borrow(Duration maxWait) throws SQLException {
+        Duration timeout = maxWait.compareTo(connectionTimeout) < 0 ? maxWait : connectionTimeout;
         try {
-            if (!branchPermits.tryAcquire(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!branchPermits.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new SQLTransientConnectionException("All " + branches + " connections for branches are in use");
             }
         } catch (InterruptedException e) {
@@ -114,7 +114,7 @@ final class XaPool implements AutoCloseable {
 
     private XaLease lease(Runnable released) throws SQLException {
         Connection connection = pool.getConnection();
-        lent.incrementAndGet();
+        leased.incrementAndGet();
         return new XaLease(connection, XaSession.of(connection), reusable -> end(connection, reusable, released));
     }
 
@@ -127,7 +127,7 @@ final class XaPool implements AutoCloseable {
         } catch (SQLException e) {
             LOG.debug("Discarded a connection that could not be returned to the pool", e);
         } finally {
-            lent.decrementAndGet();
+            leased.decrementAndGet();
             released.run();
         }
     }
@@ -138,8 +138,8 @@ final class XaPool implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (lent.get() > 0 && dialect.prepared() == Dialect.Prepared.LOST_WITH_CONNECTION) {
-            LOG.warn("{} branches are undecided. Their connections stay open until the process exits.", lent.get());
+        if (leased.get() > 0 && dialect.prepared() == Dialect.Prepared.LOST_WITH_CONNECTION) {
+            LOG.warn("{} branches are undecided. Their connections stay open until the process exits.", leased.get());
             return;
         }
         pool.close();

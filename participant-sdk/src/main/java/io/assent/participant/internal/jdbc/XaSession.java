@@ -36,9 +36,9 @@ final class XaSession {
     private final NetworkTimeout networkTimeout;
     private volatile boolean inBranch;
     private boolean autoCommitOff;
-    private boolean promised;
+    private boolean holdsPreparedBranch;
     private boolean closed;
-    private boolean closeWanted;
+    private boolean closeRequested;
 
     /** The number of the last savepoint. */
     private int savepoints;
@@ -97,7 +97,7 @@ final class XaSession {
      *
      * @return whether the session is reusable
      */
-    boolean leave() {
+    boolean endBranch() {
         inBranch = false;
         networkTimeout.limitOwnCalls();
         engine.afterBranch(handle);
@@ -121,11 +121,11 @@ final class XaSession {
         }
     }
 
-    /** Records that the session holds a prepared branch, which defers any close until {@link #settle}. */
-    void promise() {
+    /** Records that the session holds a prepared branch, which defers any close until {@link #clearPrepared}. */
+    void markPrepared() {
         lock.lock();
         try {
-            promised = true;
+            holdsPreparedBranch = true;
         } finally {
             lock.unlock();
         }
@@ -136,11 +136,11 @@ final class XaSession {
      *
      * @return whether the session is still open
      */
-    boolean settle() {
+    boolean clearPrepared() {
         lock.lock();
         try {
-            promised = false;
-            if (closeWanted) {
+            holdsPreparedBranch = false;
+            if (closeRequested) {
                 terminate();
             }
             return !closed;
@@ -169,7 +169,7 @@ final class XaSession {
                 return;
             }
             closed = true;
-            promised = false;
+            holdsPreparedBranch = false;
             inBranch = false;
             closeQuietly(handle::close);
             closeQuietly(xaConnection::close);
@@ -194,8 +194,8 @@ final class XaSession {
     private void close() {
         lock.lock();
         try {
-            if (promised) {
-                closeWanted = true;
+            if (holdsPreparedBranch) {
+                closeRequested = true;
                 LOG.info("A connection holds a prepared branch and will be closed when the branch is decided");
             } else {
                 terminate();
@@ -214,16 +214,16 @@ final class XaSession {
             case "unwrap", "isWrapperFor" -> wrapped(method, args);
             case "getAutoCommit" -> {
                 restoreAutoCommit();
-                yield inBranch ? false : pass(method, args);
+                yield inBranch ? false : forward(method, args);
             }
             case "createStatement", "prepareStatement" -> {
                 restoreAutoCommit();
-                yield pass(method, args);
+                yield forward(method, args);
             }
-            case "commit", "setAutoCommit", "setReadOnly" -> inBranch ? null : pass(method, args);
-            case "setSavepoint" -> inBranch ? setSavepoint(args) : pass(method, args);
-            case "rollback" -> inBranch ? rollBackTo(args) : pass(method, args);
-            case "releaseSavepoint" -> inBranch ? release(args) : pass(method, args);
+            case "commit", "setAutoCommit", "setReadOnly" -> inBranch ? null : forward(method, args);
+            case "setSavepoint" -> inBranch ? setSavepoint(args) : forward(method, args);
+            case "rollback" -> inBranch ? rollBackTo(args) : forward(method, args);
+            case "releaseSavepoint" -> inBranch ? release(args) : forward(method, args);
             case "getTransactionIsolation" -> isolation(method);
             case "setTransactionIsolation" -> {
                 // On H2 this would commit what the branch has done so far.
@@ -231,16 +231,16 @@ final class XaSession {
                     throw new SQLException("The isolation level of an open branch cannot be changed");
                 }
                 isolation = Connection.TRANSACTION_NONE;
-                yield pass(method, args);
+                yield forward(method, args);
             }
-            default -> pass(method, args);
+            default -> forward(method, args);
         };
     }
 
     /** Returns the isolation level from a cache, because it is queried for every branch and costs a round trip. */
     private int isolation(Method method) throws Throwable {
         if (isolation == Connection.TRANSACTION_NONE) {
-            isolation = (Integer) Objects.requireNonNull(pass(method, null));
+            isolation = (Integer) Objects.requireNonNull(forward(method, null));
         }
         return isolation;
     }
@@ -270,12 +270,12 @@ final class XaSession {
     private @Nullable Object wrapped(Method method, Object @Nullable [] args) throws Throwable {
         boolean own = args != null && args[0] == XaSession.class;
         if (!own) {
-            return pass(method, args);
+            return forward(method, args);
         }
         return "unwrap".equals(method.getName()) ? this : (Object) true;
     }
 
-    private @Nullable Object pass(Method method, Object @Nullable [] args) throws Throwable {
-        return JdbcProxies.pass(handle, method, args);
+    private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {
+        return JdbcProxies.forward(handle, method, args);
     }
 }

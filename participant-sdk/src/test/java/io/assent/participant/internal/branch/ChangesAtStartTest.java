@@ -88,7 +88,7 @@ class ChangesAtStartTest {
         migration("V2__owners", "ALTER TABLE account ADD COLUMN owner VARCHAR(40)");
         try (Bank bank = start(url)) {
             told.join();
-            assertThat(bank.branches().prepared()).isZero();
+            assertThat(bank.branches().countPrepared()).isZero();
             assertThat(query(url, "SELECT id FROM account WHERE owner IS NULL")).containsExactly("in-doubt");
         }
     }
@@ -99,7 +99,7 @@ class ChangesAtStartTest {
         List<String> settings = new ArrayList<>(List.of("spring.jpa.hibernate.ddl-auto=create"));
         Collections.addAll(settings, NO_FLYWAY);
         try (Bank bank = start(url, settings.toArray(String[]::new))) {
-            assertThat(bank.branches().prepared()).isZero();
+            assertThat(bank.branches().countPrepared()).isZero();
             assertThat(query(url, "SELECT fact FROM assent_branch WHERE transaction_id = '" + transaction + "'"))
                     .containsExactly("C");
         }

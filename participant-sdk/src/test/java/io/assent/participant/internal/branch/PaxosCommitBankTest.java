@@ -325,7 +325,7 @@ class PaxosCommitBankTest {
             votesYes(first, prepare(member), true);
         }
         try (Bank second = bank()) {
-            await().atMost(SOON).until(() -> second.branches().prepared() == 1);
+            await().atMost(SOON).until(() -> second.branches().countPrepared() == 1);
             assertThat(send(second, prepare(member)).orElseThrow().vote()).isEqualTo("NO");
             assertThat(second.inDoubt()).isEqualTo(1);
 

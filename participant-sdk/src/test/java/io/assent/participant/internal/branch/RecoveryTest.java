@@ -59,7 +59,7 @@ class RecoveryTest {
     void preparedBranchThatHearsNothingAsksForItsOutcome() {
         try (Bank bank = Bank.start(coordinator, folder, FAST)) {
             prepared(bank);
-            assertThat(bank.branches().prepared()).isEqualTo(1);
+            assertThat(bank.branches().countPrepared()).isEqualTo(1);
             coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
             await().atMost(SOON).until(() -> bank.committed("a"));
         }

@@ -2,7 +2,7 @@ package io.assent.participant.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.internal.http.AcceptorClient.Addressees;
+import io.assent.participant.internal.http.AcceptorClient.Recipients;
 import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,14 +16,14 @@ class AcceptorAccessTest {
             List.of(URI.create("http://coordinator-1:8080"), URI.create("https://coordinator-2"));
 
     private final AcceptorAccess open =
-            new AcceptorAccess(Addressees.COORDINATORS_AND_THIS_MACHINE, () -> COORDINATORS);
-    private final AcceptorAccess secured = new AcceptorAccess(Addressees.ALL, () -> COORDINATORS);
+            new AcceptorAccess(Recipients.COORDINATORS_AND_THIS_MACHINE, () -> COORDINATORS);
+    private final AcceptorAccess secured = new AcceptorAccess(Recipients.ALL, () -> COORDINATORS);
 
-    private final AcceptorAccess strict = new AcceptorAccess(Addressees.COORDINATORS, () -> COORDINATORS);
+    private final AcceptorAccess strict = new AcceptorAccess(Recipients.COORDINATORS, () -> COORDINATORS);
 
     @Test
     void votesGoBelowTheBaseUrl() {
-        assertThat(open.votes("http://127.0.0.1:8081/"))
+        assertThat(open.votesUrl("http://127.0.0.1:8081/"))
                 .contains(URI.create("http://127.0.0.1:8081/v1/acceptor/votes"));
     }
 
@@ -39,7 +39,7 @@ class AcceptorAccessTest {
                 "https://coordinator-2"
             })
     void withoutASecretCoordinatorsAndThisMachineAreCalled(String url) {
-        assertThat(open.votes(url)).isPresent();
+        assertThat(open.votesUrl(url)).isPresent();
     }
 
     @ParameterizedTest
@@ -54,16 +54,16 @@ class AcceptorAccessTest {
                 "http://coordinator-3:8080"
             })
     void withoutASecretNobodyElseIsCalled(String url) {
-        assertThat(open.votes(url)).isEmpty();
-        assertThat(secured.votes(url)).isPresent();
+        assertThat(open.votesUrl(url)).isEmpty();
+        assertThat(secured.votesUrl(url)).isPresent();
     }
 
     /** Any participant can send a PREPARE, and could name itself in it. */
     @ParameterizedTest
     @ValueSource(strings = {"http://127.0.0.1:8081", "http://localhost:8081", "http://coordinator-3:8080"})
     void aSecretOfTheServiceGoesToKnownCoordinatorsOnly(String url) {
-        assertThat(strict.votes(url)).isEmpty();
-        assertThat(strict.votes("http://coordinator-1:8080")).isPresent();
+        assertThat(strict.votesUrl(url)).isEmpty();
+        assertThat(strict.votesUrl("http://coordinator-1:8080")).isPresent();
     }
 
     @ParameterizedTest
@@ -80,7 +80,7 @@ class AcceptorAccessTest {
                 "http://127.0.0.1 :80"
             })
     void whatIsNoBaseUrlIsNeverCalled(String url) {
-        assertThat(open.votes(url)).isEmpty();
-        assertThat(secured.votes(url)).isEmpty();
+        assertThat(open.votesUrl(url)).isEmpty();
+        assertThat(secured.votesUrl(url)).isEmpty();
     }
 }

@@ -45,8 +45,8 @@ class AcceptorClientTest {
         return new AcceptorClient(
                 ClientSecurity.of(secret),
                 secret == null
-                        ? AcceptorClient.Addressees.COORDINATORS_AND_THIS_MACHINE
-                        : AcceptorClient.Addressees.ALL,
+                        ? AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE
+                        : AcceptorClient.Recipients.ALL,
                 () -> List.of(URI.create("http://coordinator:8080")),
                 patience);
     }
@@ -210,19 +210,19 @@ class AcceptorClientTest {
 
         await().atMost(SOON).until(() -> one.votes().size() == 304);
         assertThat(one.requests()).hasSize(6);
-        assertThat(one.requests()).allMatch(request -> request.votes().size() <= AcceptorClient.MOST_IN_REQUEST);
+        assertThat(one.requests()).allMatch(request -> request.votes().size() <= AcceptorClient.MAX_VOTES_PER_REQUEST);
     }
 
     @Test
     void whatIsTooMuchIsLeftToTheLeader() {
         one.answers(this::whenReleased);
-        for (int i = 0; i < AcceptorClient.MOST_VOTES; i++) {
+        for (int i = 0; i < AcceptorClient.MAX_PENDING_VOTES; i++) {
             assertThat(client.cast(prepare(i))).isTrue();
         }
-        assertThat(client.cast(prepare(AcceptorClient.MOST_VOTES))).isFalse();
+        assertThat(client.cast(prepare(AcceptorClient.MAX_PENDING_VOTES))).isFalse();
         released.countDown();
 
-        await().atMost(SOON).until(() -> client.cast(prepare(AcceptorClient.MOST_VOTES + 1)));
+        await().atMost(SOON).until(() -> client.cast(prepare(AcceptorClient.MAX_PENDING_VOTES + 1)));
     }
 
     @Test

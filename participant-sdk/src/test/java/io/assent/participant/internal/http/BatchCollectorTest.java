@@ -2,7 +2,7 @@ package io.assent.participant.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.internal.http.BatchCollector.Waiting;
+import io.assent.participant.internal.http.BatchCollector.PendingRequest;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.CommitRequest;
@@ -17,15 +17,15 @@ class BatchCollectorTest {
 
     private final BatchCollector queue = new BatchCollector();
 
-    private static Waiting begin() {
-        return new Waiting(
+    private static PendingRequest begin() {
+        return new PendingRequest(
                 new BatchRequest.Item(null, null, new BeginRequest(null, null, null, null, null), null, null),
                 new CompletableFuture<>());
     }
 
     @Test
     void whatHoldsLocksOvertakesWhatIsNew() {
-        Waiting commit = new Waiting(
+        PendingRequest commit = new PendingRequest(
                 new BatchRequest.Item("id", null, null, new CommitRequest(null, null, null), null),
                 new CompletableFuture<>());
         for (int i = 0; i < 300; i++) {
@@ -39,8 +39,8 @@ class BatchCollectorTest {
 
     @Test
     void whatItsCallerHasGivenUpIsNotSent() {
-        Waiting kept = begin();
-        Waiting givenUp = begin();
+        PendingRequest kept = begin();
+        PendingRequest givenUp = begin();
         queue.add(kept);
         queue.add(givenUp);
         queue.withdraw(givenUp);
@@ -63,7 +63,7 @@ class BatchCollectorTest {
     void whoIsLeftOfManyDoesNotWaitForThemAndThenAsksAlone() {
         IntStream.range(0, 64).forEach(i -> queue.enter());
         IntStream.range(0, 64).forEach(i -> queue.leave());
-        queue.arrivedAfter(Duration.ofDays(1).toNanos());
+        queue.recordLatency(Duration.ofDays(1).toNanos());
 
         assertThat(queue.enter()).isTrue();
         queue.add(begin());

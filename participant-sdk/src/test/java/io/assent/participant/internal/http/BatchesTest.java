@@ -44,8 +44,8 @@ class BatchesTest {
     private final Executor threads = Executors.newVirtualThreadPerTaskExecutor();
     private final AtomicInteger alone = new AtomicInteger();
     private final List<Integer> batches = new CopyOnWriteArrayList<>();
-    private final Batches client =
-            new Batches(new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(5), Duration.ofSeconds(60)));
+    private final BatchSender client = new BatchSender(
+            new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(5), Duration.ofSeconds(60)));
 
     private HttpServer server;
     private volatile Answering answering = BatchesTest::answerAll;
@@ -220,7 +220,7 @@ class BatchesTest {
             try {
                 assertThat(one.get()).startsWith("name-");
             } catch (ExecutionException e) {
-                assertThat(e.getCause()).isInstanceOf(NoAnswerException.class);
+                assertThat(e.getCause()).isInstanceOf(NoResponseException.class);
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -244,7 +244,7 @@ class BatchesTest {
                 .filter(one -> one.handle((name, failure) -> failure != null).join())
                 .forEach(one -> assertThatThrownBy(one::get)
                         .cause()
-                        .isInstanceOfAny(CoordinatorRefusedException.class, NoAnswerException.class));
+                        .isInstanceOfAny(CoordinatorRefusedException.class, NoResponseException.class));
         assertThat(all.stream().filter(CompletableFuture::isCompletedExceptionally))
                 .hasSize(together());
     }
@@ -259,7 +259,7 @@ class BatchesTest {
                     .filter(Objects::nonNull)
                     .forEach(failure -> failures.add(failure.getCause()));
         }
-        assertThat(failures).hasSize(together()).hasOnlyElementsOfType(NoAnswerException.class);
+        assertThat(failures).hasSize(together()).hasOnlyElementsOfType(NoResponseException.class);
 
         answering = BatchesTest::answerAll;
         assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());

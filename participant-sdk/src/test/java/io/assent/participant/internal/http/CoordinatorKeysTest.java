@@ -70,9 +70,9 @@ class CoordinatorKeysTest {
         coordinatorsTell(pair);
         String signature = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.admit(null, signature)).isTrue();
-        assertThat(keys.admit(null, signature)).isTrue();
-        assertThat(keys.admit(null, sign(pair, "other", NOW + 10) + " " + signature))
+        assertThat(keys.verify(null, signature)).isTrue();
+        assertThat(keys.verify(null, signature)).isTrue();
+        assertThat(keys.verify(null, sign(pair, "other", NOW + 10) + " " + signature))
                 .isTrue();
         verify(coordinators, times(1)).keys(any());
     }
@@ -82,8 +82,8 @@ class CoordinatorKeysTest {
     void whatWasSignedForAnotherParticipantIsRefused() {
         coordinatorsTell(pair);
 
-        assertThat(keys.admit(null, sign(pair, "bank-b", NOW + 10))).isFalse();
-        assertThat(keys.admit(null, sign(pair, "bank-a 1", NOW + 10))).isFalse();
+        assertThat(keys.verify(null, sign(pair, "bank-b", NOW + 10))).isFalse();
+        assertThat(keys.verify(null, sign(pair, "bank-a 1", NOW + 10))).isFalse();
     }
 
     @Test
@@ -91,22 +91,22 @@ class CoordinatorKeysTest {
         coordinatorsTell(pair);
         String good = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.admit(null, sign(newPair(), "bank-a", NOW + 10))).isFalse();
-        assertThat(keys.admit(null, sign(pair, "bank-a", NOW - 1))).isFalse();
-        assertThat(keys.admit(null, good.replace("." + (NOW + 10), "." + (NOW + 99))))
+        assertThat(keys.verify(null, sign(newPair(), "bank-a", NOW + 10))).isFalse();
+        assertThat(keys.verify(null, sign(pair, "bank-a", NOW - 1))).isFalse();
+        assertThat(keys.verify(null, good.replace("." + (NOW + 10), "." + (NOW + 99))))
                 .isFalse();
-        assertThat(keys.admit(null, null)).isFalse();
-        assertThat(keys.admit(null, "")).isFalse();
-        assertThat(keys.admit(null, "Bearer x")).isFalse();
-        assertThat(keys.admit(null, good)).isTrue();
+        assertThat(keys.verify(null, null)).isFalse();
+        assertThat(keys.verify(null, "")).isFalse();
+        assertThat(keys.verify(null, "Bearer x")).isFalse();
+        assertThat(keys.verify(null, good)).isTrue();
     }
 
     @Test
     void withoutKeysNothingIsTaken() {
         when(coordinators.keys(any())).thenThrow(new CoordinatorUnavailableException("none", null));
 
-        assertThat(keys.admit(null, sign(pair, "bank-a", NOW + 10))).isFalse();
-        assertThat(keys.admit(null, sign(pair, "bank-a", NOW + 11))).isFalse();
+        assertThat(keys.verify(null, sign(pair, "bank-a", NOW + 10))).isFalse();
+        assertThat(keys.verify(null, sign(pair, "bank-a", NOW + 11))).isFalse();
         verify(coordinators, times(1)).keys(any());
     }
 
@@ -119,9 +119,9 @@ class CoordinatorKeysTest {
     void boundSignatureIsValidOnlyForThisInstancesUrls() {
         coordinatorsTell(pair, true);
 
-        assertThat(keys.admit(signFor(OWN), null)).isTrue();
-        assertThat(keys.admit(signFor(FALLBACK), null)).isTrue();
-        assertThat(keys.admit(signFor(SHOP), null)).isFalse();
+        assertThat(keys.verify(signFor(OWN), null)).isTrue();
+        assertThat(keys.verify(signFor(FALLBACK), null)).isTrue();
+        assertThat(keys.verify(signFor(SHOP), null)).isFalse();
     }
 
     @Test
@@ -129,9 +129,9 @@ class CoordinatorKeysTest {
         coordinatorsTell(pair, true);
         String unbound = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.admit(null, unbound)).isFalse();
-        assertThat(keys.admit(unbound, null)).isFalse();
-        assertThat(keys.admit(signFor(SHOP), unbound)).isFalse();
+        assertThat(keys.verify(null, unbound)).isFalse();
+        assertThat(keys.verify(unbound, null)).isFalse();
+        assertThat(keys.verify(signFor(SHOP), unbound)).isFalse();
     }
 
     /** During a rolling upgrade, an old node relays the keys of new nodes without the flag. */
@@ -139,11 +139,11 @@ class CoordinatorKeysTest {
     void boundSignatureProvesThatItsSignerOffersTheBoundForm() {
         coordinatorsTell(pair, null);
         String unbound = sign(pair, "bank-a", NOW + 10);
-        assertThat(keys.admit(null, unbound)).isTrue();
+        assertThat(keys.verify(null, unbound)).isTrue();
 
-        assertThat(keys.admit(signFor(OWN), unbound)).isTrue();
+        assertThat(keys.verify(signFor(OWN), unbound)).isTrue();
 
-        assertThat(keys.admit(null, unbound)).isFalse();
+        assertThat(keys.verify(null, unbound)).isFalse();
     }
 
     private static EndpointAccess.Sender identify(EndpointAccess access, Map<String, String> headers) {

@@ -43,7 +43,7 @@ abstract class InitiatorFixture {
         requests.setReadTimeout(Duration.ofSeconds(5));
         return RestClient.builder()
                 .requestFactory(requests)
-                .requestInterceptor(new PropagationInterceptor(client.coordinators(), client::votesAreTaken))
+                .requestInterceptor(new PropagationInterceptor(client.coordinators(), client::acceptsVotes))
                 .build();
     }
 

@@ -94,15 +94,15 @@ class OutcomeTest extends InitiatorFixture {
         @Test
         void staysWithALeaderThatIsOverloaded() {
             Coordinators known = new Coordinators(List.of(second.url(), coordinator.url()));
-            known.leads(0, coordinator.url());
+            known.recordLeader(0, coordinator.url());
             coordinator.onBegin(problem(ProblemType.OVERLOADED));
             CoordinatorHttp http =
                     new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(30), Duration.ofSeconds(30));
 
-            assertThatThrownBy(() -> CoordinatorRetry.ask(
+            assertThatThrownBy(() -> CoordinatorRetry.call(
                             known,
                             0,
-                            CoordinatorRetry.Patience.until(soon()),
+                            CoordinatorRetry.Limits.until(soon()),
                             at -> http.send(
                                     HttpMethod.POST, at.resolve("/v1/transactions"), BEGIN, TransactionView.class)))
                     .hasMessageContaining("429");
@@ -154,13 +154,13 @@ class OutcomeTest extends InitiatorFixture {
             Coordinators asked = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
             int[] rounds = new int[1];
 
-            String answer = CoordinatorRetry.ask(
-                    asked, 0, new CoordinatorRetry.Patience(later(), Duration.ZERO), coordinator -> {
+            String answer = CoordinatorRetry.call(
+                    asked, 0, new CoordinatorRetry.Limits(later(), Duration.ZERO), coordinator -> {
                         if (coordinator.getHost().equals("gone")) {
-                            throw new NoAnswerException("gone", Duration.ZERO, new ConnectException());
+                            throw new NoResponseException("gone", Duration.ZERO, new ConnectException());
                         }
                         if (++rounds[0] < 4) {
-                            throw new NoAnswerException("no leader", Duration.ZERO, null);
+                            throw new NoResponseException("no leader", Duration.ZERO, null);
                         }
                         return "elected";
                     });
@@ -465,11 +465,11 @@ class OutcomeTest extends InitiatorFixture {
     @Test
     void clusterTellsWhetherVotesAreTaken() {
         coordinator.onAnything(json(200, new ClusterView(List.of(), List.of(), "ignore")));
-        assertThat(client.votesAreTaken()).isTrue();
+        assertThat(client.acceptsVotes()).isTrue();
 
         client.cluster(later());
 
-        assertThat(client.votesAreTaken()).isFalse();
+        assertThat(client.acceptsVotes()).isFalse();
     }
 
     @Test

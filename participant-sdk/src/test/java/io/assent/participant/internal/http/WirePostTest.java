@@ -44,7 +44,7 @@ class WirePostTest {
             }
         });
         server.start();
-        try (WirePost post = new WirePost(Tls.jvmDefault("unused"), patience, patience)) {
+        try (JsonPoster post = new JsonPoster(Tls.jvmDefault("unused"), patience, patience)) {
             post.send(
                     URI.create("http://127.0.0.1:" + server.getAddress().getPort()),
                     Map.of(),

@@ -43,7 +43,7 @@ final class Engine implements AutoCloseable {
         PoolSettings settings = PoolSettings.of(pool);
         Duration timeout = Duration.ofSeconds(60);
         branches = new XaPool(
-                XaDataSources.like(settings, "bank", timeout), dialect, "branches", connections, settings, timeout);
+                XaDataSources.forPool(settings, "bank", timeout), dialect, "branches", connections, settings, timeout);
         Schema.CREATE.apply(branches.spares(), dialect);
         try (Connection connection = branches.spares().getConnection()) {
             facts = new FactStore(PARTICIPANT, branches.spares(), dialect, DatabaseTraits.of(dialect, connection));

@@ -15,8 +15,8 @@ class JdbcUrlTest {
         Properties properties = new Properties();
         properties.setProperty("init", "SET @one = 'a\\b'; SET @two = 'c'");
 
-        try (Connection connection =
-                DriverManager.getConnection(JdbcUrl.with("jdbc:h2:mem:", properties, "org.h2.jdbcx.JdbcDataSource"))) {
+        try (Connection connection = DriverManager.getConnection(
+                JdbcUrl.withProperties("jdbc:h2:mem:", properties, "org.h2.jdbcx.JdbcDataSource"))) {
             assertThat(Sql.text(connection, "SELECT CONCAT(@one, @two)")).contains("a\\bc");
         }
     }

@@ -38,7 +38,7 @@ class SchemaTest {
             other.commit();
             instance.get();
         }
-        assertThat(Schema.isIn(database)).isTrue();
+        assertThat(Schema.existsIn(database)).isTrue();
     }
 
     private boolean isSomebodyWaiting() throws SQLException {

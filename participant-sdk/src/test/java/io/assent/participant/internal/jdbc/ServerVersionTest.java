@@ -18,12 +18,12 @@ class ServerVersionTest {
         "something else, false"
     })
     void mariaDbFrom10_5(String version, boolean accepted) {
-        assertThat(MySqlFamily.isFrom(version, 10, 5, 0)).isEqualTo(accepted);
+        assertThat(AbstractMySqlDialect.isAtLeast(version, 10, 5, 0)).isEqualTo(accepted);
     }
 
     @ParameterizedTest
     @CsvSource({"5.7.44-log, false", "8.0.29, false", "8.0.30, true", "8.4.3-cluster, true", "9.7.0, true"})
     void mySqlFrom8_0_30(String version, boolean accepted) {
-        assertThat(MySqlFamily.isFrom(version, 8, 0, 30)).isEqualTo(accepted);
+        assertThat(AbstractMySqlDialect.isAtLeast(version, 8, 0, 30)).isEqualTo(accepted);
     }
 }

@@ -58,7 +58,7 @@ class TwoInstancesTest {
 
     private void commitAndForget(TransactionId transaction, String horizon) throws SQLException {
         open.setAutoCommit(false);
-        assertThat(ofTold.insertInside(open, transaction)).isEmpty();
+        assertThat(ofTold.insertInBranch(open, transaction)).isEmpty();
         open.commit();
         assertThat(told.advance(horizon)).isTrue();
         assertThat(ofTold.forget(horizon)).isEqualTo(1);
@@ -67,7 +67,7 @@ class TwoInstancesTest {
     @Test
     void rowsAreWrittenAlsoWhenTheConnectionThatCreatedTheTablesIsClosed() throws SQLException {
         open.setAutoCommit(false);
-        assertThat(ofTold.insertInside(open, transaction(1))).isEmpty();
+        assertThat(ofTold.insertInBranch(open, transaction(1))).isEmpty();
         assertThat(ofTold.writeTombstone(transaction(2))).isEqualTo(TombstoneResult.STANDS);
     }
 
@@ -88,11 +88,11 @@ class TwoInstancesTest {
         TransactionId committed = transaction(1);
         commitAndForget(committed, TransactionId.upperBound(birth(1)));
 
-        assertThat(ofUntold.insertInside(open, committed)).contains(Obstacle.FORGOTTEN);
+        assertThat(ofUntold.insertInBranch(open, committed)).contains(Obstacle.FORGOTTEN);
 
         open.rollback();
         assertThat(ofUntold.row(committed)).isEmpty();
-        assertThat(ofUntold.insertInside(open, transaction(2))).isEmpty();
+        assertThat(ofUntold.insertInBranch(open, transaction(2))).isEmpty();
     }
 
     @Test

@@ -22,7 +22,7 @@ class XaDataSourcesTest {
             pool.setUsername(DatabaseServer.USER);
             pool.setPassword(DatabaseServer.PASSWORD);
             pool.addDataSourceProperty(property, value);
-            XAConnection opened = XaDataSources.like(PoolSettings.of(pool), "bank", Duration.ofSeconds(60))
+            XAConnection opened = XaDataSources.forPool(PoolSettings.of(pool), "bank", Duration.ofSeconds(60))
                     .get()
                     .getXAConnection();
             try (Connection connection = opened.getConnection();

@@ -5,7 +5,7 @@ import jakarta.servlet.WriteListener;
 import java.io.IOException;
 
 /** Discards the body of a response that has been replaced. */
-final class NoOutput extends ServletOutputStream {
+final class DiscardingOutputStream extends ServletOutputStream {
 
     @Override
     public void write(int b) {

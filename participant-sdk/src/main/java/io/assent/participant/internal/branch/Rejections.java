@@ -7,12 +7,12 @@ import io.assent.protocol.participant.Refusal;
 import java.net.URI;
 
 /** Creates the exceptions that the caller of a business method receives when a branch rejects its work. */
-final class Refusals {
+final class Rejections {
 
-    private Refusals() {}
+    private Rejections() {}
 
-    static BranchRefusedException of(Refusal refusal, TransactionId transaction) {
-        return switch (refusal) {
+    static BranchRefusedException of(Refusal reason, TransactionId transaction) {
+        return switch (reason) {
             case BRANCH_PREPARED ->
                 new BranchRefusedException(
                         ProblemType.BRANCH_PREPARED,
@@ -20,7 +20,7 @@ final class Refusals {
                         "The branch has already voted and accepts no more work. Make the call before the"
                                 + " branch is prepared, or begin a new transaction.");
             case TRANSACTION_OVER ->
-                over(transaction, "The branch has already ended, or the transaction has timed out");
+                transactionOver(transaction, "The branch has already ended, or the transaction has timed out");
             case BRANCH_ELSEWHERE ->
                 new BranchRefusedException(
                         ProblemType.BRANCH_ELSEWHERE,
@@ -64,9 +64,9 @@ final class Refusals {
     }
 
     /** Returns the error for a transaction that accepts no more work. */
-    static BranchRefusedException over(TransactionId transaction, String why) {
+    static BranchRefusedException transactionOver(TransactionId transaction, String detail) {
         return new BranchRefusedException(
-                ProblemType.TRANSACTION_OVER, transaction, why + ". Abort the transaction and begin a new one.");
+                ProblemType.TRANSACTION_OVER, transaction, detail + ". Abort the transaction and begin a new one.");
     }
 
     /** Returns the error for a query on a prepared branch, whose work no connection can see until it commits. */

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.BatchCollector.Waiting;
+import io.assent.participant.internal.http.BatchCollector.PendingRequest;
 import io.assent.participant.internal.http.CoordinatorHttp.Response;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
@@ -38,7 +38,7 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>At low concurrency, each request is sent individually and immediately. At high concurrency, {@link BatchCollector}
  * forms batches. This class is thread-safe.
  */
-final class Batches {
+final class BatchSender {
 
     private static final JsonMapper JSON = CoordinatorHttp.mapper();
 
@@ -46,51 +46,52 @@ final class Batches {
     private static final long IDLE_SECONDS = 10;
 
     /** How long batching is suspended for a coordinator of an older version that does not support it. */
-    private static final Duration REST = Duration.ofMinutes(1);
+    private static final Duration UNSUPPORTED_RETRY_DELAY = Duration.ofMinutes(1);
 
     private final CoordinatorHttp http;
-    private final Map<URI, Line> lines = new ConcurrentHashMap<>();
+    private final Map<URI, CoordinatorQueue> queues = new ConcurrentHashMap<>();
 
-    Batches(CoordinatorHttp http) {
+    BatchSender(CoordinatorHttp http) {
         this.http = http;
     }
 
     /**
      * Sends a request once, individually or in a batch.
      *
-     * @throws NoAnswerException if there is no response, or a retry may give a different one
+     * @throws NoResponseException if there is no response, or a retry may give a different one
      * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     Response<TransactionView> send(URI coordinator, BatchRequest.Item item) {
-        Line line = lines.computeIfAbsent(coordinator, Line::new);
+        CoordinatorQueue coordinatorQueue = queues.computeIfAbsent(coordinator, CoordinatorQueue::new);
         String url = coordinator + item.path();
         try {
-            if (line.queue.enter() && line.takesBatches()) {
-                Optional<BatchAnswer> answer = line.send(item, url);
-                if (answer.isPresent()) {
-                    return read(answer.get(), url);
+            if (coordinatorQueue.collector.enter() && coordinatorQueue.supportsBatches()) {
+                Optional<BatchAnswer> response = coordinatorQueue.send(item, url);
+                if (response.isPresent()) {
+                    return read(response.get(), url);
                 }
             }
             return http.send(HttpMethod.POST, URI.create(url), item.body(), TransactionView.class);
         } finally {
-            line.queue.leave();
+            coordinatorQueue.collector.leave();
         }
     }
 
-    private static Response<TransactionView> read(BatchAnswer answer, String url) {
-        if (answer.transaction() != null) {
-            return new Response<>(answer.transaction(), CoordinatorHttp.url(answer.leader()));
+    private static Response<TransactionView> read(BatchAnswer response, String url) {
+        if (response.transaction() != null) {
+            return new Response<>(response.transaction(), CoordinatorHttp.url(response.leader()));
         }
-        if (answer.problem() != null) {
-            throw CoordinatorHttp.refusal(HttpMethod.POST, URI.create(url), answer.problem(), answer.retryAfter());
+        if (response.problem() != null) {
+            throw CoordinatorHttp.toException(
+                    HttpMethod.POST, URI.create(url), response.problem(), response.retryAfter());
         }
-        throw new NoAnswerException(url + ": empty response", Duration.ZERO, null);
+        throw new NoResponseException(url + ": empty response", Duration.ZERO, null);
     }
 
     /** The queue and the sender for one coordinator. */
-    private final class Line {
+    private final class CoordinatorQueue {
         private final URI batch;
-        private final BatchCollector queue = new BatchCollector();
+        private final BatchCollector collector = new BatchCollector();
 
         /**
          * Runs at most one task. Uses a platform thread, because callers that pin their carriers could starve a virtual
@@ -108,74 +109,74 @@ final class Batches {
                         .inheritInheritableThreadLocals(false)
                         .factory());
 
-        private volatile Deadline rest = Deadline.in(Duration.ZERO);
+        private volatile Deadline disabledUntil = Deadline.in(Duration.ZERO);
 
-        Line(URI coordinator) {
+        CoordinatorQueue(URI coordinator) {
             batch = URI.create(coordinator + "/v1/batch");
         }
 
-        boolean takesBatches() {
-            return rest.isOver();
+        boolean supportsBatches() {
+            return disabledUntil.isOver();
         }
 
         Optional<BatchAnswer> send(BatchRequest.Item item, String url) {
-            Waiting waiting = new Waiting(item, new CompletableFuture<>());
-            if (queue.add(waiting)) {
-                sender.execute(this::sendWhatWaits);
+            PendingRequest pending = new PendingRequest(item, new CompletableFuture<>());
+            if (collector.add(pending)) {
+                sender.execute(this::sendPending);
             }
             try {
-                return CoordinatorHttp.await(waiting.answer(), http.requestTimeout(), url);
+                return CoordinatorHttp.await(pending.response(), http.requestTimeout(), url);
             } finally {
-                if (!waiting.answer().isDone()) {
-                    queue.withdraw(waiting);
+                if (!pending.response().isDone()) {
+                    collector.withdraw(pending);
                 }
             }
         }
 
         /** Sends batches in sequence, each after the coordinator has acknowledged receipt of the previous one. */
-        private void sendWhatWaits() {
-            for (List<Waiting> together = queue.next(); !together.isEmpty(); together = queue.next()) {
-                Batch sent = new Batch(this, together);
+        private void sendPending() {
+            for (List<PendingRequest> requests = collector.next(); !requests.isEmpty(); requests = collector.next()) {
+                Batch sent = new Batch(this, requests);
                 long since = System.nanoTime();
                 try {
-                    byte[] body = JSON.writeValueAsBytes(new BatchRequest(together.stream()
-                            .<BatchRequest.@Nullable Item>map(Waiting::item)
+                    byte[] body = JSON.writeValueAsBytes(new BatchRequest(requests.stream()
+                            .<BatchRequest.@Nullable Item>map(PendingRequest::item)
                             .toList()));
-                    var unused =
-                            http.post(batch, body, sent::answered).whenComplete((answer, failure) -> sent.end(failure));
+                    var unused = http.post(batch, body, sent::onResponse)
+                            .whenComplete((response, failure) -> sent.end(failure));
                 } catch (RuntimeException e) {
                     sent.end(e);
                 }
-                sent.arrived.acquireUninterruptibly();
-                queue.arrivedAfter(System.nanoTime() - since);
+                sent.responseStarted.acquireUninterruptibly();
+                collector.recordLatency(System.nanoTime() - since);
             }
         }
     }
 
     /** A batch in flight, until the last line of its response has been read. */
     private static final class Batch implements Flow.Subscriber<String> {
-        private final Line line;
-        private final List<Waiting> together;
+        private final CoordinatorQueue coordinatorQueue;
+        private final List<PendingRequest> requests;
 
         /** Released when the coordinator has received the batch, or the request has failed or timed out. */
-        private final Semaphore arrived = new Semaphore(0);
+        private final Semaphore responseStarted = new Semaphore(0);
 
-        Batch(Line line, List<Waiting> together) {
-            this.line = line;
-            this.together = together;
+        Batch(CoordinatorQueue coordinatorQueue, List<PendingRequest> requests) {
+            this.coordinatorQueue = coordinatorQueue;
+            this.requests = requests;
         }
 
         /** Handles the status and headers of the response. */
-        BodySubscriber<Batch> answered(ResponseInfo head) {
-            arrived.release();
+        BodySubscriber<Batch> onResponse(ResponseInfo head) {
+            responseStarted.release();
             if (head.statusCode() == HttpStatus.OK.value()) {
                 return BodySubscribers.fromLineSubscriber(this, batch -> batch, UTF_8, "\n");
             }
             if (head.statusCode() == HttpStatus.NOT_FOUND.value()) {
-                line.rest = Deadline.in(REST);
+                coordinatorQueue.disabledUntil = Deadline.in(UNSUPPORTED_RETRY_DELAY);
             }
             // Nothing in the batch was executed. Each request is resent individually and gets its own error.
-            together.forEach(waiting -> waiting.answer().complete(Optional.empty()));
+            requests.forEach(pending -> pending.response().complete(Optional.empty()));
             return BodySubscribers.replacing(this);
         }
 
@@ -187,8 +188,8 @@ final class Batches {
         @Override
         public void onNext(String text) {
             try {
-                BatchAnswer answer = JSON.readValue(text, BatchAnswer.class);
-                together.get(answer.request()).answer().complete(Optional.of(answer));
+                BatchAnswer response = JSON.readValue(text, BatchAnswer.class);
+                requests.get(response.request()).response().complete(Optional.of(response));
             } catch (RuntimeException e) {
                 end(e); // This thread reads the responses to all requests, so it must not fail.
             }
@@ -206,10 +207,10 @@ final class Batches {
 
         /** Fails every request whose response line has not arrived. */
         void end(@Nullable Throwable failure) {
-            arrived.release();
-            for (Waiting waiting : together) {
-                if (!waiting.answer().isDone()) {
-                    waiting.answer()
+            responseStarted.release();
+            for (PendingRequest pending : requests) {
+                if (!pending.response().isDone()) {
+                    pending.response()
                             .completeExceptionally(
                                     failure == null
                                             ? new EOFException("the batch response has no result for this request")

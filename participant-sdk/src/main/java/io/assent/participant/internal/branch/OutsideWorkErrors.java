@@ -6,19 +6,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Creates the errors, with remedies, for work that would commit independently inside a distributed transaction. */
-public final class OutsideWork {
+public final class OutsideWorkErrors {
 
     /** The maximum number of characters of a statement that an error message quotes. */
-    private static final int SQL_LIMIT = 80;
+    private static final int MAX_SQL_LENGTH = 80;
 
-    private static final String ON_PURPOSE =
+    private static final String INDEPENDENT_WORK_HINT =
             ". To commit it regardless of the outcome, run it in a method with @Transactional(propagation ="
                     + " NOT_SUPPORTED).";
 
     private final UnitsOfWork units;
 
     /** Creates the errors for one application. */
-    public OutsideWork(UnitsOfWork units) {
+    public OutsideWorkErrors(UnitsOfWork units) {
         this.units = units;
     }
 
@@ -34,27 +34,27 @@ public final class OutsideWork {
      * Returns the error for a statement that would commit by itself.
      *
      * @param dataSource the name of the data source that would run it
-     * @param branched whether that is the participant's data source
+     * @param participantDataSource whether that is the participant's data source
      */
-    public WorkOutsideBranchException ofStatement(String dataSource, boolean branched, String sql) {
+    public WorkOutsideBranchException ofStatement(String dataSource, boolean participantDataSource, String sql) {
         return new WorkOutsideBranchException("\"" + abbreviate(sql)
                 + "\" would commit independently of the distributed transaction: "
-                + remedy(TransactionContext.current(), dataSource, branched)
-                + ON_PURPOSE);
+                + remedy(TransactionContext.current(), dataSource, participantDataSource)
+                + INDEPENDENT_WORK_HINT);
     }
 
     /** Returns the beginning of a statement on one line. */
     public static String abbreviate(String sql) {
         String line = sql.strip().replaceAll("\\s+", " ");
-        return line.length() > SQL_LIMIT ? line.substring(0, SQL_LIMIT) + "..." : line;
+        return line.length() > MAX_SQL_LENGTH ? line.substring(0, MAX_SQL_LENGTH) + "..." : line;
     }
 
-    private String remedy(@Nullable TransactionContext context, String dataSource, boolean branched) {
+    private String remedy(@Nullable TransactionContext context, String dataSource, boolean participantDataSource) {
         if (units.branchWork().isEmpty()) {
             return "this service has no participant ID. Set assent.participant.id, and annotate the method with"
                     + " @Transactional, or with @Branch if another service began the transaction";
         }
-        if (!branched) {
+        if (!participantDataSource) {
             return "the data source \"" + dataSource + "\" does not belong to this service's participant";
         }
         if (TransactionSynchronizationManager.isActualTransactionActive()

@@ -5,7 +5,7 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
 /** Reports a {@link StartupRefusedException} as a description and an action, without a stack trace. */
-final class StartupRefusalAnalyzer extends AbstractFailureAnalyzer<StartupRefusedException> {
+final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<StartupRefusedException> {
 
     @Override
     protected FailureAnalysis analyze(Throwable rootFailure, StartupRefusedException cause) {

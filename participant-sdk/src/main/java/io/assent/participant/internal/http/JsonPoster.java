@@ -17,10 +17,10 @@ import org.springframework.http.client.JdkClientHttpRequestFactory;
 import tools.jackson.core.JacksonException;
 
 /** Posts a request to another node and reads its response, without retries and without following redirects. */
-final class WirePost implements AutoCloseable {
+final class JsonPoster implements AutoCloseable {
 
     /** The maximum response size. It fits a rejection of every vote in a full request, or several branch states. */
-    private static final int ANSWER_LIMIT = 128 * 1024;
+    private static final int MAX_RESPONSE_BYTES = 128 * 1024;
 
     private final Tls tls;
     private final JdkClientHttpRequestFactory requests;
@@ -30,9 +30,9 @@ final class WirePost implements AutoCloseable {
      * Creates a client with its own connections.
      *
      * @param connectTimeout the timeout for establishing a connection
-     * @param patience the timeout for receiving the complete response
+     * @param readTimeout the timeout for receiving the complete response
      */
-    WirePost(Tls tls, Duration connectTimeout, Duration patience) {
+    JsonPoster(Tls tls, Duration connectTimeout, Duration readTimeout) {
         this.tls = tls;
 
         this.http = tls.httpClient()
@@ -41,7 +41,7 @@ final class WirePost implements AutoCloseable {
                 .build();
         requests = new JdkClientHttpRequestFactory(http, Thread::startVirtualThread);
         requests.enableCompression(false);
-        requests.setReadTimeout(patience); // Unlike the client's own timeout, this also covers the body.
+        requests.setReadTimeout(readTimeout); // Unlike the client's own timeout, this also covers the body.
     }
 
     /**
@@ -49,8 +49,8 @@ final class WirePost implements AutoCloseable {
      *
      * @throws IOException with a short message, if there is no usable response
      */
-    <T> T send(URI to, Map<String, String> headers, Object body, Class<T> answer) throws IOException {
-        ClientHttpRequest request = requests.createRequest(to, HttpMethod.POST);
+    <T> T send(URI url, Map<String, String> headers, Object body, Class<T> responseType) throws IOException {
+        ClientHttpRequest request = requests.createRequest(url, HttpMethod.POST);
         request.getHeaders().setContentType(MediaType.APPLICATION_JSON);
         request.getHeaders().setAccept(List.of(MediaType.APPLICATION_JSON));
         request.getHeaders().setAll(headers);
@@ -60,17 +60,17 @@ final class WirePost implements AutoCloseable {
         // Close the stream first, because closing the response would drain it.
         try (ClientHttpResponse response = request.execute();
                 InputStream content = response.getBody()) {
-            byte[] bytes = content.readNBytes(ANSWER_LIMIT + 1);
-            if (bytes.length > ANSWER_LIMIT) {
-                throw new IOException("the response exceeds " + ANSWER_LIMIT + " bytes");
+            byte[] bytes = content.readNBytes(MAX_RESPONSE_BYTES + 1);
+            if (bytes.length > MAX_RESPONSE_BYTES) {
+                throw new IOException("the response exceeds " + MAX_RESPONSE_BYTES + " bytes");
             }
             if (response.getStatusCode().value() != 200) {
                 throw new IOException("status " + response.getStatusCode().value());
             }
-            return Optional.ofNullable(WireJson.MAPPER.readValue(bytes, answer))
+            return Optional.ofNullable(WireJson.MAPPER.readValue(bytes, responseType))
                     .orElseThrow(() -> new IOException("empty response"));
         } catch (IOException e) {
-            tls.logIfHandshakeFailed(to, e);
+            tls.logIfHandshakeFailed(url, e);
             throw e;
         } catch (JacksonException e) {
             throw new IOException(e.getOriginalMessage(), e);

@@ -16,13 +16,13 @@ import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBo
  * Rejects asynchronous results of {@code @Branch} methods. Their work would run on other threads after the unit has
  * ended, outside the branch and possibly after the response that has to report it.
  */
-final class LateResults {
+final class AsyncResults {
 
     private static final boolean WEB_MVC = ClassUtils.isPresent(
             "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody",
-            LateResults.class.getClassLoader());
+            AsyncResults.class.getClassLoader());
 
-    private LateResults() {}
+    private AsyncResults() {}
 
     /**
      * Throws if a unit's result is asynchronous, so that its branch is rolled back.
@@ -30,8 +30,8 @@ final class LateResults {
      * @param method the method name, for the error message
      * @throws IllegalTransactionStateException if the result is asynchronous
      */
-    static void refuse(String method, @Nullable Object result) {
-        if (result != null && (isLate(result) || (WEB_MVC && WebMvc.isLate(result)))) {
+    static void rejectIfAsync(String method, @Nullable Object result) {
+        if (result != null && (isAsync(result) || (WEB_MVC && WebMvc.isAsync(result)))) {
             throw new IllegalTransactionStateException(method + " is annotated with @Branch and returned a "
                     + ClassUtils.getShortName(ClassUtils.getUserClass(result))
                     + ", which completes asynchronously and outside the branch. Move the database work to a"
@@ -39,7 +39,7 @@ final class LateResults {
         }
     }
 
-    private static boolean isLate(Object result) {
+    private static boolean isAsync(Object result) {
         return result instanceof Future<?>
                 || result instanceof Callable<?>
                 || ReactiveAdapterRegistry.getSharedInstance().getAdapter(null, result) != null;
@@ -47,7 +47,7 @@ final class LateResults {
 
     /** Loaded only if Spring MVC is present. */
     private static final class WebMvc {
-        static boolean isLate(Object result) {
+        static boolean isAsync(Object result) {
             Object body = result instanceof HttpEntity<?> entity ? entity.getBody() : result;
             return body instanceof DeferredResult<?>
                     || body instanceof WebAsyncTask<?>

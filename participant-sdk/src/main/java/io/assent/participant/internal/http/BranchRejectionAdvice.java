@@ -15,12 +15,12 @@ import org.springframework.web.bind.annotation.RestControllerAdvice;
  */
 @RestControllerAdvice
 @Order(Ordered.HIGHEST_PRECEDENCE)
-public final class RefusalAdvice {
+public final class BranchRejectionAdvice {
 
     /** Writes the problem response for the exception. */
     @ExceptionHandler
-    public void refused(BranchRefusedException refusal, HttpServletRequest request, HttpServletResponse response)
+    public void handle(BranchRefusedException rejection, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
-        ProblemAnswer.of(refusal).writeForRepetition(request, response);
+        ProblemResponse.of(rejection).writeWithRetryAfter(request, response);
     }
 }

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The base class of the MariaDB and MySQL dialects, which share InnoDB and the XA statements. */
-abstract class MySqlFamily implements Dialect, BuiltInDialect {
+abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
 
     private static final int DUPLICATE_KEY = 1062;
     private static final int LOCK_TIMEOUT = 1205;
@@ -22,27 +22,27 @@ abstract class MySqlFamily implements Dialect, BuiltInDialect {
     /** MariaDB may prefix its version with "5.5.5-" for old clients. */
     private static final Pattern VERSION = Pattern.compile("(?:5\\.5\\.5-)?(\\d+)\\.(\\d+)\\.(\\d+).*");
 
-    private static final Logger LOG = LoggerFactory.getLogger(MySqlFamily.class);
+    private static final Logger LOG = LoggerFactory.getLogger(AbstractMySqlDialect.class);
 
     /** Fails startup on an older version. Queries the server, as each engine's driver misreads the other's version. */
     final void requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
         String version = Sql.text(connection, "SELECT VERSION()").orElse("");
-        if (!isFrom(version, major, minor, patch)) {
+        if (!isAtLeast(version, major, minor, patch)) {
             throw new StartupRefusedException(
                     "The SDK does not support this database version: " + version + ".", "Use " + versions() + ".");
         }
     }
 
     /** Returns whether the server's version string denotes the given version or a later one. */
-    static boolean isFrom(String version, int... first) {
+    static boolean isAtLeast(String version, int... minimum) {
         Matcher numbers = VERSION.matcher(version);
         if (!numbers.matches()) {
             return false;
         }
-        int[] has = IntStream.rangeClosed(1, first.length)
+        int[] actual = IntStream.rangeClosed(1, minimum.length)
                 .map(group -> Integer.parseInt(numbers.group(group)))
                 .toArray();
-        return Arrays.compare(has, first) >= 0;
+        return Arrays.compare(actual, minimum) >= 0;
     }
 
     /** Warns about settings with which a crash of the database host can lose acknowledged prepares and commits. */

@@ -13,15 +13,15 @@ import org.springframework.util.ClassUtils;
  * Intercepts every {@code DataSource} of the application at its connection pool. This post-processor runs before all
  * others, so tenant selectors, lazy proxies and SQL loggers end up in front of the interception and apply in a branch.
  */
-public final class DataSourceWatch implements BeanPostProcessor, PriorityOrdered {
+public final class DataSourcePostProcessor implements BeanPostProcessor, PriorityOrdered {
 
     private static final boolean SPRING_JDBC = ClassUtils.isPresent(
-            "org.springframework.jdbc.datasource.DelegatingDataSource", DataSourceWatch.class.getClassLoader());
+            "org.springframework.jdbc.datasource.DelegatingDataSource", DataSourcePostProcessor.class.getClassLoader());
 
     private final UnitsOfWork units;
 
     /** Creates the post-processor for one application. */
-    public DataSourceWatch(UnitsOfWork units) {
+    public DataSourcePostProcessor(UnitsOfWork units) {
         this.units = units;
     }
 
@@ -35,10 +35,12 @@ public final class DataSourceWatch implements BeanPostProcessor, PriorityOrdered
         if (!(bean instanceof DataSource dataSource) || ScopedProxyUtils.isScopedTarget(name)) {
             return bean;
         }
-        return SPRING_JDBC && watchesTarget(dataSource, name) ? bean : WatchedDataSource.watch(dataSource, name, units);
+        return SPRING_JDBC && interceptTarget(dataSource, name)
+                ? bean
+                : WatchedDataSource.watch(dataSource, name, units);
     }
 
-    private boolean watchesTarget(DataSource dataSource, String name) {
+    private boolean interceptTarget(DataSource dataSource, String name) {
         DelegatingDataSource last = DataSourceChain.lastDelegating(dataSource);
         if (last != null) {
             last.setTargetDataSource(

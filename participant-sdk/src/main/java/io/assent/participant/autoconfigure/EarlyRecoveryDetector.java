@@ -8,17 +8,19 @@ import org.springframework.core.Ordered;
 /**
  * Orders the recovery of old branches before all database initializers, using Spring Boot's own initializer ordering.
  */
-final class DatabaseChangesDetector implements DatabaseInitializerDetector {
+final class EarlyRecoveryDetector implements DatabaseInitializerDetector {
 
     @Override
     public Set<String> detect(ConfigurableListableBeanFactory beans) {
-        return beans.containsBeanDefinition(DatabaseChanges.AFTER) ? Set.of(DatabaseChanges.AFTER) : Set.of();
+        return beans.containsBeanDefinition(DatabaseInitializers.EARLY_RECOVERY_BEAN)
+                ? Set.of(DatabaseInitializers.EARLY_RECOVERY_BEAN)
+                : Set.of();
     }
 
     @Override
     public void detectionComplete(ConfigurableListableBeanFactory beans, Set<String> initializers) {
-        if (beans.containsBeanDefinition(DatabaseChanges.AFTER)) {
-            beans.registerSingleton("assentDatabaseChanges", new DatabaseChanges(initializers));
+        if (beans.containsBeanDefinition(DatabaseInitializers.EARLY_RECOVERY_BEAN)) {
+            beans.registerSingleton("assentDatabaseChanges", new DatabaseInitializers(initializers));
         }
     }
 

@@ -9,20 +9,22 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
  *
  * @param initializers the bean names of the initializers
  */
-record DatabaseChanges(List<String> initializers) {
+record DatabaseInitializers(List<String> initializers) {
 
     /** The name of the bean that is created before any initializer runs. */
-    static final String AFTER = "assentOldBranches";
+    static final String EARLY_RECOVERY_BEAN = "assentOldBranches";
 
     /** Marks that recovery has started for any branches left by an earlier run. */
-    record Recovering() {}
+    record RecoveryStarted() {}
 
-    DatabaseChanges(Set<String> initializers) {
-        this(initializers.stream().filter(name -> !name.equals(AFTER)).toList());
+    DatabaseInitializers(Set<String> initializers) {
+        this(initializers.stream()
+                .filter(name -> !name.equals(EARLY_RECOVERY_BEAN))
+                .toList());
     }
 
     /** Runs the initializers now, because Flyway rejects a new database that already contains other tables. */
-    void make(ConfigurableBeanFactory beans) {
+    void runAll(ConfigurableBeanFactory beans) {
         for (String initializer : initializers) {
             if (!beans.isCurrentlyInCreation(initializer)) {
                 beans.getBean(initializer);

@@ -4,14 +4,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that a coordinator did not respond or returned a transient error. Retry at the same or another node. */
-final class NoAnswerException extends RuntimeException {
+final class NoResponseException extends RuntimeException {
 
     private final Duration retryAfter;
     private final Kind kind;
 
     private enum Kind {
-        SILENT,
-        WORKING,
+        FAILED,
+        PENDING,
         OVERLOADED
     }
 
@@ -22,24 +22,24 @@ final class NoAnswerException extends RuntimeException {
      * @param retryAfter the delay that the coordinator requested, or zero if it requested none
      * @param cause the underlying failure, or null
      */
-    NoAnswerException(String message, Duration retryAfter, @Nullable Throwable cause) {
-        this(message, retryAfter, cause, Kind.SILENT);
+    NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause) {
+        this(message, retryAfter, cause, Kind.FAILED);
     }
 
-    private NoAnswerException(String message, Duration retryAfter, @Nullable Throwable cause, Kind kind) {
+    private NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause, Kind kind) {
         super(message, cause);
         this.retryAfter = retryAfter;
         this.kind = kind;
     }
 
     /** Creates an exception for a request that the coordinator is still processing. */
-    static NoAnswerException notYet(String message) {
-        return new NoAnswerException(message, Duration.ZERO, null, Kind.WORKING);
+    static NoResponseException pending(String message) {
+        return new NoResponseException(message, Duration.ZERO, null, Kind.PENDING);
     }
 
     /** Creates an exception for a request that an overloaded coordinator did not execute. */
-    static NoAnswerException overloaded(String message, Duration retryAfter) {
-        return new NoAnswerException(message, retryAfter, null, Kind.OVERLOADED);
+    static NoResponseException overloaded(String message, Duration retryAfter) {
+        return new NoResponseException(message, retryAfter, null, Kind.OVERLOADED);
     }
 
     boolean isOverloaded() {
@@ -51,12 +51,12 @@ final class NoAnswerException extends RuntimeException {
     }
 
     /** Returns whether the coordinator is healthy and only needs more time. */
-    boolean isWorking() {
-        return kind == Kind.WORKING;
+    boolean isPending() {
+        return kind == Kind.PENDING;
     }
 
     /** Returns whether connecting failed. A coordinator that is starting or has no leader still accepts connections. */
-    boolean isNobodyThere() {
-        return Connecting.failed(getCause());
+    boolean isUnreachable() {
+        return ConnectFailures.isConnectFailure(getCause());
     }
 }

@@ -31,21 +31,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class is thread-safe, because the body may be written by a thread other than the request thread.
  */
-final class AnswerOfBranches extends HttpServletResponseWrapper {
+final class BranchReportingResponse extends HttpServletResponseWrapper {
 
     /** The status of a response that has not been produced yet. */
-    static final int UNKNOWN = 0;
+    static final int UNKNOWN_STATUS = 0;
 
     private final HttpServletRequest request;
     private final TransactionContext context;
     private final LocalBranches local;
     private final Enlistment enlistment;
-    private final boolean always;
+    private final boolean alwaysSendHeader;
     private final ReentrantLock lock = new ReentrantLock();
-    private @Nullable String told;
+    private @Nullable String reportedValue;
     private boolean replaced;
 
-    AnswerOfBranches(
+    BranchReportingResponse(
             HttpServletRequest request,
             HttpServletResponse response,
             TransactionContext context,
@@ -56,36 +56,37 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         this.context = context;
         this.local = local;
         this.enlistment = enlistment;
-        this.always = context.receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD) != AnswerPath.UNTOLD;
+        this.alwaysSendHeader =
+                context.receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD) != AnswerPath.UNTOLD;
     }
 
     @Override
     public ServletOutputStream getOutputStream() throws IOException {
-        return tell(getStatus()) ? super.getOutputStream() : new NoOutput();
+        return reportBranches(getStatus()) ? super.getOutputStream() : new DiscardingOutputStream();
     }
 
     @Override
     public PrintWriter getWriter() throws IOException {
-        return tell(getStatus()) ? super.getWriter() : new PrintWriter(Writer.nullWriter());
+        return reportBranches(getStatus()) ? super.getWriter() : new PrintWriter(Writer.nullWriter());
     }
 
     @Override
     public void flushBuffer() throws IOException {
-        if (tell(getStatus())) {
+        if (reportBranches(getStatus())) {
             super.flushBuffer();
         }
     }
 
     @Override
     public void sendError(int status, @Nullable String message) throws IOException {
-        if (tell(status)) {
+        if (reportBranches(status)) {
             super.sendError(status, message);
         }
     }
 
     @Override
     public void sendError(int status) throws IOException {
-        if (tell(status)) {
+        if (reportBranches(status)) {
             super.sendError(status);
         }
     }
@@ -109,7 +110,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
 
     @Override
     public void sendRedirect(String location, int status, boolean clearBuffer) throws IOException {
-        if (tell(status)) {
+        if (reportBranches(status)) {
             super.sendRedirect(location, status, clearBuffer);
         }
     }
@@ -119,7 +120,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         lock.lock();
         try {
             super.reset();
-            told = null;
+            reportedValue = null;
         } finally {
             lock.unlock();
         }
@@ -128,18 +129,18 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
     /**
      * Sets the header at the end of the request, or verifies that the header already sent is still accurate.
      *
-     * @param status the response status, or {@link #UNKNOWN}
+     * @param status the response status, or {@link #UNKNOWN_STATUS}
      */
     void complete(int status) throws IOException {
-        tell(status);
+        reportBranches(status);
     }
 
     /** Updates the header, and returns whether the application may still write the response. */
-    private boolean tell(int status) throws IOException {
+    private boolean reportBranches(int status) throws IOException {
         lock.lock();
         try {
             if (!replaced) {
-                tellWhatIsNew(status);
+                reportChanges(status);
             }
             return !replaced;
         } finally {
@@ -147,51 +148,51 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         }
     }
 
-    private void tellWhatIsNew(int status) throws IOException {
-        if (status != UNKNOWN) {
+    private void reportChanges(int status) throws IOException {
+        if (status != UNKNOWN_STATUS) {
             context.rejectCallsInFlight();
         }
         context.prepareAnswer();
         List<BranchMember> members = members();
         if (isCommitted()) {
-            if (!write(members).equals(told)) {
+            if (!headerValue(members).equals(reportedValue)) {
                 context.setRollbackOnly(reason("the response was committed before the request's work had finished"));
                 enlistment.abort();
             }
             return;
         }
-        Optional<ProblemAnswer> refusal = enlistment.secure(status, members);
-        if (refusal.isPresent()) {
-            giveUp(status, refusal.get());
+        Optional<ProblemResponse> problem = enlistment.enlistOrAbort(status, members);
+        if (problem.isPresent()) {
+            rollBackAndReject(status, problem.get());
         } else {
-            name(members);
+            setBranchHeader(members);
         }
     }
 
-    private void name(List<BranchMember> members) {
-        String value = write(members);
+    private void setBranchHeader(List<BranchMember> members) {
+        String value = headerValue(members);
         if (!value.isEmpty()) {
             setHeader(Headers.BRANCH, value);
         }
-        told = value;
+        reportedValue = value;
     }
 
     /** Rolls back work whose commit cannot be guaranteed, and ensures that the response is an error. */
-    private void giveUp(int status, ProblemAnswer refusal) throws IOException {
+    private void rollBackAndReject(int status, ProblemResponse problem) throws IOException {
         local.rollBack(context);
-        context.setRollbackOnly(reason(refusal.detail()));
+        context.setRollbackOnly(reason(problem.detail()));
         if (status >= SC_BAD_REQUEST) {
-            name(members());
+            setBranchHeader(members());
             return;
         }
         super.reset();
-        name(members());
-        refusal.write(request, (HttpServletResponse) getResponse());
+        setBranchHeader(members());
+        problem.write(request, (HttpServletResponse) getResponse());
         replaced = true;
     }
 
-    private static AbortReason reason(@Nullable String why) {
-        return new AbortReason(AbortReason.Code.INITIATOR, null, why);
+    private static AbortReason reason(@Nullable String message) {
+        return new AbortReason(AbortReason.Code.INITIATOR, null, message);
     }
 
     /**
@@ -200,7 +201,7 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
      */
     private List<BranchMember> members() {
         List<BranchMember> members = context.answerMembers();
-        if (write(members).length() <= BranchField.BRANCH_LIMIT) {
+        if (headerValue(members).length() <= BranchField.BRANCH_LIMIT) {
             return members;
         }
         context.setRollbackOnly("The call involved too many branches: their list exceeds 6 KiB");
@@ -211,8 +212,8 @@ final class AnswerOfBranches extends HttpServletResponseWrapper {
         return own.isEmpty() ? List.of() : List.of(own.getFirst().withVote(Vote.NO));
     }
 
-    private String write(List<BranchMember> members) {
+    private String headerValue(List<BranchMember> members) {
         String value = BranchField.write(members, context.rollbackOnlyReason().orElse(null));
-        return always ? BranchField.ended(value) : value;
+        return alwaysSendHeader ? BranchField.ended(value) : value;
     }
 }

@@ -22,7 +22,7 @@ import tools.jackson.databind.json.JsonMapper;
  * @param transaction the affected transaction, or null
  * @param holder the base URL of the instance that would accept the request, or null
  */
-record ProblemAnswer(
+record ProblemResponse(
         ProblemType type,
         @Nullable String detail,
         @Nullable TransactionId transaction,
@@ -31,21 +31,21 @@ record ProblemAnswer(
     private static final JsonMapper JSON = CoordinatorHttp.mapper();
 
     /** Creates a problem that names no other instance. */
-    public ProblemAnswer(ProblemType type, @Nullable String detail, @Nullable TransactionId transaction) {
+    public ProblemResponse(ProblemType type, @Nullable String detail, @Nullable TransactionId transaction) {
         this(type, detail, transaction, null);
     }
 
     /** Returns the problem that corresponds to the exception. */
-    static ProblemAnswer of(BranchRefusedException refusal) {
-        return new ProblemAnswer(
-                refusal.type(),
-                refusal.getMessage(),
-                refusal.transaction().orElse(null),
-                refusal.holder().orElse(null));
+    static ProblemResponse of(BranchRefusedException rejection) {
+        return new ProblemResponse(
+                rejection.type(),
+                rejection.getMessage(),
+                rejection.transaction().orElse(null),
+                rejection.holder().orElse(null));
     }
 
     /** Like {@link #write}, for a request that had no effect. Adds {@code Retry-After} if the type is NOT_READY. */
-    public void writeForRepetition(HttpServletRequest request, HttpServletResponse response) throws IOException {
+    public void writeWithRetryAfter(HttpServletRequest request, HttpServletResponse response) throws IOException {
         if (type == ProblemType.NOT_READY) {
             response.setHeader(HttpHeaders.RETRY_AFTER, "1");
         }

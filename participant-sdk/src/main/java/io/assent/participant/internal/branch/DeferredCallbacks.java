@@ -12,26 +12,26 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * Holds the after-commit and after-completion callbacks that the units of one branch have registered. They run in that
  * order on a separate thread once the branch's outcome is known, and are lost if the process dies first.
  */
-final class Callbacks {
+final class DeferredCallbacks {
 
     private final Executor executor;
-    private final List<TransactionSynchronization> kept = new ArrayList<>();
+    private final List<TransactionSynchronization> pending = new ArrayList<>();
 
-    Callbacks(Executor executor) {
+    DeferredCallbacks(Executor executor) {
         this.executor = executor;
     }
 
-    void keep(List<TransactionSynchronization> callbacks) {
-        kept.addAll(callbacks);
+    void addAll(List<TransactionSynchronization> callbacks) {
+        pending.addAll(callbacks);
     }
 
     /** Runs and clears the callbacks if the branch is no longer active or in doubt. */
-    void runWhenOver(ParticipantBranch branch) {
-        if (kept.isEmpty() || branch.isInDoubt() || branch.work() != null) {
+    void runIfCompleted(ParticipantBranch branch) {
+        if (pending.isEmpty() || branch.isInDoubt() || branch.work() != null) {
             return;
         }
-        List<TransactionSynchronization> callbacks = List.copyOf(kept);
-        kept.clear();
+        List<TransactionSynchronization> callbacks = List.copyOf(pending);
+        pending.clear();
         int status = branch.condition() instanceof BranchCondition.Committed
                 ? TransactionSynchronization.STATUS_COMMITTED
                 : branch.condition() instanceof BranchCondition.Aborted

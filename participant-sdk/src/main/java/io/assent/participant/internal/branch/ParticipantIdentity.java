@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param fallbackEndpoint the URL that coordinators may use if this instance is gone, or null
  * @param onePhase whether a branch that has written its row can prove a one-phase commit
  */
-public record Identity(
+public record ParticipantIdentity(
         String participant,
         Supplier<String> endpoint,
         @Nullable String fallbackEndpoint,
@@ -52,7 +52,7 @@ public record Identity(
     }
 
     /** Returns a member with a NO vote, which aborts the transaction although it has no live branch here. */
-    public BranchMember refusing() {
+    public BranchMember memberVotingNo() {
         return BranchMember.of(
                 new Member(participant, endpoint.get(), fallbackEndpoint, PROTOCOLS, false, null, null, Vote.NO));
     }

@@ -6,43 +6,43 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** Schedules the outcome lookups of a prepared branch, with an initial delay and backoff. Thread-safe. */
-final class LookupPace {
+final class LookupBackoff {
 
-    private final Duration first;
-    private final Duration longest;
+    private final Duration initialDelay;
+    private final Duration maxDelay;
     private long inDoubtSince;
-    private Duration pause;
-    private @Nullable Deadline next;
+    private Duration delay;
+    private @Nullable Deadline nextLookup;
 
-    LookupPace(Duration first, Duration longest) {
-        this.first = first;
-        this.longest = longest;
-        this.pause = first;
+    LookupBackoff(Duration initialDelay, Duration maxDelay) {
+        this.initialDelay = initialDelay;
+        this.maxDelay = maxDelay;
+        this.delay = initialDelay;
     }
 
     /** Starts the schedule when the branch becomes prepared. */
     synchronized void start() {
         inDoubtSince = System.nanoTime();
-        next = Deadline.in(first);
+        nextLookup = Deadline.in(initialDelay);
     }
 
     /** Makes a lookup due immediately, for a prepared branch that this process has just discovered. */
-    synchronized void hurry() {
-        next = Deadline.in(Duration.ZERO);
+    synchronized void makeDue() {
+        nextLookup = Deadline.in(Duration.ZERO);
     }
 
     /** Returns how long the branch has been prepared, as far as this process knows. */
     synchronized Duration age() {
-        return next == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - inDoubtSince);
+        return nextLookup == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - inDoubtSince);
     }
 
     /** Returns whether a lookup is due, and if so schedules the next one. */
     synchronized boolean isDue() {
-        if (next == null || !next.isOver()) {
+        if (nextLookup == null || !nextLookup.isOver()) {
             return false;
         }
-        next = Deadline.in(pause.plusMillis(ThreadLocalRandom.current().nextLong(pause.toMillis() / 4 + 1)));
-        pause = pause.multipliedBy(2).compareTo(longest) < 0 ? pause.multipliedBy(2) : longest;
+        nextLookup = Deadline.in(delay.plusMillis(ThreadLocalRandom.current().nextLong(delay.toMillis() / 4 + 1)));
+        delay = delay.multipliedBy(2).compareTo(maxDelay) < 0 ? delay.multipliedBy(2) : maxDelay;
         return true;
     }
 }
