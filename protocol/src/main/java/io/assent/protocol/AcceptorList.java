@@ -16,7 +16,7 @@ import java.util.List;
 public record AcceptorList(List<Entry> acceptors) {
 
     /** The maximum list size. It lets a set of acceptors fit in a {@code long} and far exceeds any real group size. */
-    private static final int MOST = 63;
+    private static final int MAX_SIZE = 63;
 
     /**
      * An acceptor and its address.
@@ -29,9 +29,9 @@ public record AcceptorList(List<Entry> acceptors) {
         acceptors = List.copyOf(acceptors);
         long replicas =
                 acceptors.stream().map(entry -> entry.id().replica()).distinct().count();
-        if (acceptors.isEmpty() || acceptors.size() > MOST || replicas != acceptors.size()) {
+        if (acceptors.isEmpty() || acceptors.size() > MAX_SIZE || replicas != acceptors.size()) {
             throw new IllegalArgumentException(
-                    "An acceptor list must contain 1 to " + MOST + " acceptors of distinct replicas: " + acceptors);
+                    "An acceptor list must contain 1 to " + MAX_SIZE + " acceptors of distinct replicas: " + acceptors);
         }
     }
 

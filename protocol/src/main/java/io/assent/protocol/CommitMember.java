@@ -47,9 +47,9 @@ public record CommitMember(
 
     /** Returns whether the branches and the members have exactly the same participants. */
     public static boolean nameAll(List<CommitMember> branches, List<Member> members) {
-        List<Member> named =
+        List<Member> listed =
                 branches.stream().map(b -> Member.of(b.participant(), "")).toList();
-        return Member.sameParticipants(named, members);
+        return Member.sameParticipants(listed, members);
     }
 
     /**
@@ -62,10 +62,10 @@ public record CommitMember(
      */
     public static @Nullable List<Member> merge(List<CommitMember> branches, List<Member> enlisted, Protocol protocol) {
         List<Member> all = new ArrayList<>();
-        for (CommitMember named : branches) {
-            CommitMember branch = protocol.allowsShortcuts() ? named : named.withoutShortcuts();
+        for (CommitMember listed : branches) {
+            CommitMember branch = protocol.allowsShortcuts() ? listed : listed.withoutShortcuts();
             Member earlier = find(enlisted, branch.participant());
-            Member merged = earlier == null ? branch.toMember() : branch.mergedInto(earlier);
+            Member merged = earlier == null ? branch.toMember() : branch.mergeInto(earlier);
             if (merged == null || find(all, merged.participant()) != null) {
                 return null;
             }
@@ -79,12 +79,12 @@ public record CommitMember(
      * endpoint. The votes of these additional branches are discarded. Invalid entries are skipped, so they never
      * prevent an abort.
      */
-    public static List<Member> united(List<Member> enlisted, List<CommitMember> named) {
+    public static List<Member> united(List<Member> enlisted, List<CommitMember> listed) {
         List<Member> all = new ArrayList<>(enlisted);
-        for (CommitMember branch : named) {
-            Member fresh = find(all, branch.participant()) == null ? branch.toMember() : null;
-            if (fresh != null) {
-                all.add(fresh.withVote(null));
+        for (CommitMember branch : listed) {
+            Member added = find(all, branch.participant()) == null ? branch.toMember() : null;
+            if (added != null) {
+                all.add(added.withVote(null));
             }
         }
         return all;
@@ -116,15 +116,15 @@ public record CommitMember(
 
     /** Returns a copy without one-phase support and without a handed-over vote other than NO. */
     private CommitMember withoutShortcuts() {
-        Vote refusal = vote == Vote.NO ? Vote.NO : null;
-        return new CommitMember(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, refusal);
+        Vote noVote = vote == Vote.NO ? Vote.NO : null;
+        return new CommitMember(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, noVote);
     }
 
     /**
      * Merges this branch into the enlisted member, or returns null if their endpoints or tokens conflict. This branch's
      * call count takes precedence, and the enlisted vote is kept only if the call count is unchanged.
      */
-    private @Nullable Member mergedInto(Member enlisted) {
+    private @Nullable Member mergeInto(Member enlisted) {
         boolean otherEndpoint = endpoint != null && !endpoint.equals(enlisted.endpoint());
         boolean otherToken = token != null && enlisted.token() != null && !token.equals(enlisted.token());
         if (otherEndpoint || otherToken) {

@@ -43,13 +43,13 @@ public final class IncarnationKey {
     }
 
     /** Returns the first 32 bits of the MAC of the first {@code length} bytes of {@code data}. */
-    int code(byte[] data, int length) {
+    int computeMac(byte[] data, int length) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
             mac.init(secret);
             mac.update(data, 0, length);
-            byte[] code = mac.doFinal();
-            return (code[0] & 0xff) << 24 | (code[1] & 0xff) << 16 | (code[2] & 0xff) << 8 | (code[3] & 0xff);
+            byte[] digest = mac.doFinal();
+            return (digest[0] & 0xff) << 24 | (digest[1] & 0xff) << 16 | (digest[2] & 0xff) << 8 | (digest[3] & 0xff);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("Failed to compute a MAC with " + ALGORITHM, e);
         }

@@ -70,13 +70,13 @@ public record Member(
      * Returns a copy without the optimisations of two-phase commit: one-phase commit and an early vote other than NO.
      */
     public Member withoutShortcuts() {
-        Vote refusal = vote == Vote.NO ? Vote.NO : null;
-        return new Member(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, refusal);
+        Vote noVote = vote == Vote.NO ? Vote.NO : null;
+        return new Member(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, noVote);
     }
 
     /** Returns whether the two lists contain the same participants, in any order. */
-    public static boolean sameParticipants(List<Member> some, List<Member> others) {
-        return some.size() == others.size() && participants(some).equals(participants(others));
+    public static boolean sameParticipants(List<Member> first, List<Member> second) {
+        return first.size() == second.size() && participants(first).equals(participants(second));
     }
 
     private static Set<String> participants(List<Member> members) {

@@ -28,8 +28,8 @@ public final class TransactionId implements Comparable<TransactionId> {
 
     private static final String ALPHABET = "0123456789abcdefghijklmnopqrstuv";
     private static final int MAC_OFFSET = 21;
-    private static final int PROTOCOLS = Protocol.values().length;
-    private static final long UNSIGNED_INT = 0xffff_ffffL;
+    private static final int PROTOCOL_COUNT = Protocol.values().length;
+    private static final long UNSIGNED_INT_MASK = 0xffff_ffffL;
 
     private final int group;
     private final long incarnation;
@@ -47,7 +47,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         sequence = buffer.getInt();
         tag = (buffer.get() & 0xff) << 16 | Short.toUnsignedInt(buffer.getShort());
         mac = buffer.getInt();
-        if (tag >>> 22 >= PROTOCOLS) {
+        if (tag >>> 22 >= PROTOCOL_COUNT) {
             throw new MalformedTransactionIdException("The transaction id encodes an unknown commit protocol");
         }
     }
@@ -77,7 +77,7 @@ public final class TransactionId implements Comparable<TransactionId> {
      */
     public static TransactionId issue(Birth birth, Protocol protocol, int random, IncarnationKey key) {
         byte[] bytes = encode(birth, protocol.code() << 22 | (random & 0x3f_ffff));
-        ByteBuffer.wrap(bytes).putInt(MAC_OFFSET, key.code(bytes, MAC_OFFSET));
+        ByteBuffer.wrap(bytes).putInt(MAC_OFFSET, key.computeMac(bytes, MAC_OFFSET));
         return new TransactionId(bytes);
     }
 
@@ -151,11 +151,11 @@ public final class TransactionId implements Comparable<TransactionId> {
 
     /** Returns whether the text has the length and alphabet of an id. Such a text may still fail to parse. */
     public static boolean looksLikeOne(String text) {
-        boolean fits = text.length() == TEXT_LENGTH;
-        for (int i = 0; fits && i < TEXT_LENGTH; i++) {
-            fits = digit(text.charAt(i)) >= 0;
+        boolean matches = text.length() == TEXT_LENGTH;
+        for (int i = 0; matches && i < TEXT_LENGTH; i++) {
+            matches = digit(text.charAt(i)) >= 0;
         }
-        return fits;
+        return matches;
     }
 
     /** Returns the value of a base32hex digit, or -1 if the character is not one. */
@@ -182,7 +182,7 @@ public final class TransactionId implements Comparable<TransactionId> {
 
     /** Returns whether this id was issued with the given key. A forged id passes with a probability of 1 in 2^32. */
     public boolean isGenuine(IncarnationKey key) {
-        return key.code(toByteArray(), MAC_OFFSET) == mac;
+        return key.computeMac(toByteArray(), MAC_OFFSET) == mac;
     }
 
     /** Returns the number of the home group, 0 to 65,535. */
@@ -200,12 +200,12 @@ public final class TransactionId implements Comparable<TransactionId> {
      * leader adopts it.
      */
     public long birthTerm() {
-        return birthTerm & UNSIGNED_INT;
+        return birthTerm & UNSIGNED_INT_MASK;
     }
 
     /** Returns the sequence number within the birth term. Sequence numbers start at 0 and have no gaps. */
     public long sequence() {
-        return sequence & UNSIGNED_INT;
+        return sequence & UNSIGNED_INT_MASK;
     }
 
     /** Returns the transaction's commit protocol. */
@@ -251,11 +251,11 @@ public final class TransactionId implements Comparable<TransactionId> {
     /** Returns the 40-character text form. */
     @Override
     public String toString() {
-        String known = text;
-        if (known == null) {
-            known = toText(toByteArray());
-            text = known;
+        String cached = text;
+        if (cached == null) {
+            cached = toText(toByteArray());
+            text = cached;
         }
-        return known;
+        return cached;
     }
 }

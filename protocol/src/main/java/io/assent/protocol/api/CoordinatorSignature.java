@@ -27,7 +27,8 @@ public record CoordinatorSignature(String keyId, long until, String value) {
     /** Name of the algorithm, as in RFC 8032. */
     public static final String ALGORITHM = "Ed25519";
 
-    private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})\\.([0-9]{1,12})\\.([A-Za-z0-9_-]{86})");
+    private static final Pattern HEADER_PATTERN =
+            Pattern.compile("([0-9a-f]{16})\\.([0-9]{1,12})\\.([A-Za-z0-9_-]{86})");
 
     /** Creates an unbound signature. */
     public static CoordinatorSignature of(PrivateKey key, String keyId, String participant, long until) {
@@ -40,7 +41,7 @@ public record CoordinatorSignature(String keyId, long until, String value) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initSign(key);
-            signature.update(text(participant, endpoint, until));
+            signature.update(signedBytes(participant, endpoint, until));
             return new CoordinatorSignature(
                     keyId, until, Base64.getUrlEncoder().withoutPadding().encodeToString(signature.sign()));
         } catch (GeneralSecurityException e) {
@@ -50,7 +51,7 @@ public record CoordinatorSignature(String keyId, long until, String value) {
 
     /** Parses the header form, which {@link #toString} returns. */
     public static Optional<CoordinatorSignature> parse(String text) {
-        Matcher parts = FORM.matcher(text);
+        Matcher parts = HEADER_PATTERN.matcher(text);
         return parts.matches()
                 ? Optional.of(new CoordinatorSignature(parts.group(1), Long.parseLong(parts.group(2)), parts.group(3)))
                 : Optional.empty();
@@ -66,14 +67,14 @@ public record CoordinatorSignature(String keyId, long until, String value) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initVerify(key);
-            signature.update(text(participant, endpoint, until));
+            signature.update(signedBytes(participant, endpoint, until));
             return signature.verify(Base64.getUrlDecoder().decode(value));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             return false;
         }
     }
 
-    private static byte[] text(String participant, @Nullable String endpoint, long until) {
+    private static byte[] signedBytes(String participant, @Nullable String endpoint, long until) {
         String subject = endpoint == null
                 ? "assent-coordinator " + participant
                 : "assent-endpoint " + participant + " " + endpoint;

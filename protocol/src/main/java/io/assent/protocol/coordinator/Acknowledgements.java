@@ -25,9 +25,9 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
     }
 
     /** Restores the progress that an earlier leader recorded in the log. */
-    public static Acknowledgements of(OpenTransaction found) {
+    public static Acknowledgements of(OpenTransaction logged) {
         return new Acknowledgements(
-                found.acknowledged(), found.heuristics(), found.heuristics().size());
+                logged.acknowledged(), logged.heuristics(), logged.heuristics().size());
     }
 
     /** Returns whether all heuristic outcomes have been applied to the log. */
@@ -51,7 +51,7 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
 
     /** Returns the heuristic outcome that the participant reported, or null if there is none. */
     @Nullable
-    HeuristicOutcome heuristic(String participant) {
+    HeuristicOutcome findHeuristic(String participant) {
         return heuristics.stream()
                 .filter(heuristic -> heuristic.participant().equals(participant))
                 .findFirst()

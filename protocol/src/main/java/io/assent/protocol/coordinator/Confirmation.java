@@ -38,20 +38,20 @@ public record Confirmation(
         Acknowledgements progress = role.progress();
         String participant = reply.branch();
         boolean aborting = role.phase() == Phase.ABORTING && sent instanceof Message.Abort;
-        boolean told = aborting || role.phase() == Phase.COMMITTING && sent instanceof Message.Commit;
-        if (!told || progress.acknowledged().contains(participant)) {
+        boolean expected = aborting || role.phase() == Phase.COMMITTING && sent instanceof Message.Commit;
+        if (!expected || progress.acknowledged().contains(participant)) {
             return new Confirmation(progress, List.of(), null);
         }
-        Acknowledgements answered = progress.withAcknowledged(participant);
+        Acknowledgements updated = progress.withAcknowledged(participant);
         if (reply instanceof Reply.Heuristic r) {
-            Acknowledgements reported = answered.withHeuristic(new HeuristicOutcome(participant, r.kind(), false));
+            Acknowledgements reported = updated.withHeuristic(new HeuristicOutcome(participant, r.kind(), false));
             return inLog
-                    ? write(reported, new LogRecord.HeuristicReported(role.id(), participant, r.kind()))
+                    ? withRecord(reported, new LogRecord.HeuristicReported(role.id(), participant, r.kind()))
                     : new Confirmation(reported, List.of(), null);
         }
         // A participant that has forgotten an aborted transaction has nothing left to roll back.
         boolean confirmed = reply instanceof Reply.Acknowledged || aborting && reply instanceof Reply.Expired;
-        return new Confirmation(confirmed ? answered : progress, List.of(), null);
+        return new Confirmation(confirmed ? updated : progress, List.of(), null);
     }
 
     /**
@@ -59,10 +59,10 @@ public record Confirmation(
      *
      * @param inLog whether the outcome is in the log; a resolution cannot be logged before that
      */
-    public static Confirmation ofOperator(CoordinatorRole role, CoordinatorEvent.Resolved told, boolean inLog) {
+    public static Confirmation ofOperator(CoordinatorRole role, CoordinatorEvent.Resolved resolution, boolean inLog) {
         Acknowledgements progress = role.progress();
-        String participant = told.participant();
-        HeuristicOutcome reported = progress.heuristic(participant);
+        String participant = resolution.participant();
+        HeuristicOutcome reported = progress.findHeuristic(participant);
         if (reported != null && reported.resolved()) {
             return new Confirmation(progress, List.of(), null);
         }
@@ -70,35 +70,35 @@ public record Confirmation(
             return new Confirmation(progress, List.of(), RequestRefusal.ADOPTING);
         }
         if (reported != null) {
-            return write(progress, new LogRecord.HeuristicResolved(role.id(), participant, told.operator()));
+            return withRecord(progress, new LogRecord.HeuristicResolved(role.id(), participant, resolution.operator()));
         }
-        if (owesAcknowledgement(role, participant)) {
-            return inPlaceOf(participant, role, told.outcome());
+        if (isAwaitingAcknowledgement(role, participant)) {
+            return acknowledgeOnBehalfOf(participant, role, resolution.outcome());
         }
-        boolean stands =
-                told.outcome() == role.outcome() && role.member(participant).isPresent();
-        return new Confirmation(progress, List.of(), stands ? null : RequestRefusal.NOTHING_TO_RESOLVE);
+        boolean alreadyInEffect = resolution.outcome() == role.outcome()
+                && role.member(participant).isPresent();
+        return new Confirmation(progress, List.of(), alreadyInEffect ? null : RequestRefusal.NOTHING_TO_RESOLVE);
     }
 
-    private static boolean owesAcknowledgement(CoordinatorRole role, String participant) {
+    private static boolean isAwaitingAcknowledgement(CoordinatorRole role, String participant) {
         return role.outcome() == Outcome.COMMITTED
                 && !role.progress().acknowledged().contains(participant)
                 && role.member(participant).filter(m -> m.vote() == Vote.YES).isPresent();
     }
 
     /** Records the operator's reply to COMMIT on behalf of a participant that will never send one. */
-    private static Confirmation inPlaceOf(String participant, CoordinatorRole role, Outcome outcome) {
-        Acknowledgements answered = role.progress().withAcknowledged(participant);
+    private static Confirmation acknowledgeOnBehalfOf(String participant, CoordinatorRole role, Outcome outcome) {
+        Acknowledgements updated = role.progress().withAcknowledged(participant);
         if (outcome == Outcome.COMMITTED) {
-            return write(answered, new LogRecord.Acknowledged(role.id(), List.of(participant)));
+            return withRecord(updated, new LogRecord.Acknowledged(role.id(), List.of(participant)));
         }
         HeuristicKind kind = HeuristicKind.ROLLBACK;
-        return write(
-                answered.withHeuristic(new HeuristicOutcome(participant, kind, false)),
+        return withRecord(
+                updated.withHeuristic(new HeuristicOutcome(participant, kind, false)),
                 new LogRecord.HeuristicReported(role.id(), participant, kind));
     }
 
-    private static Confirmation write(Acknowledgements progress, LogRecord.OfTransaction record) {
+    private static Confirmation withRecord(Acknowledgements progress, LogRecord.OfTransaction record) {
         return new Confirmation(progress, List.of(record), null);
     }
 }

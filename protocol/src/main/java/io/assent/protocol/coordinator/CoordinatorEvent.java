@@ -82,15 +82,15 @@ public sealed interface CoordinatorEvent {
             if (missing.isEmpty()) {
                 return AbortReason.of(AbortReason.Code.TIMEOUT);
             }
-            String named = missing.stream()
+            String blamed = missing.stream()
                     .map(Member::participant)
                     .filter(obstacles::containsKey)
                     .findFirst()
                     .orElse(missing.getFirst().participant());
-            String obstacle = obstacles.get(named);
+            String obstacle = obstacles.get(blamed);
             return AbortReason.ofBranch(
                     AbortReason.Code.UNREACHABLE,
-                    named,
+                    blamed,
                     obstacle == null
                             ? "No vote arrived before the deadline"
                             : "No vote arrived before the deadline. " + obstacle);

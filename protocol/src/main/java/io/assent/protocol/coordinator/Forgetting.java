@@ -57,8 +57,8 @@ public final class Forgetting {
                 .orElse(Horizon.NONE);
         // Reuse the last mark until this term has issued an id, so that its first transaction is above every horizon.
         Horizon born = table.issuedSequence() < 0 ? lastMark : new Horizon(table.term(), table.issuedSequence());
-        boolean news = born.compareTo(lastMark) > 0;
-        return news || allowed.compareTo(state.horizon()) > 0
+        boolean hasNewTransactions = born.compareTo(lastMark) > 0;
+        return hasNewTransactions || allowed.compareTo(state.horizon()) > 0
                 ? Optional.of(new LogRecord.Forgotten(allowed, new BirthMark(now, born)))
                 : Optional.empty();
     }

@@ -28,18 +28,18 @@ public record Participation(
     public static Participation enlist(CoordinatorRole role, Member member) {
         Protocol protocol = role.id().protocol();
         if (role.phase() != Phase.ACTIVE) {
-            return refused(role, role.phase() == Phase.ADOPTING ? RequestRefusal.ADOPTING : RequestRefusal.NOT_ACTIVE);
+            return reject(role, role.phase() == Phase.ADOPTING ? RequestRefusal.ADOPTING : RequestRefusal.NOT_ACTIVE);
         }
         if (!member.protocols().contains(protocol)) {
-            return refused(role, RequestRefusal.UNSUPPORTED_PROTOCOL);
+            return reject(role, RequestRefusal.UNSUPPORTED_PROTOCOL);
         }
-        List<Member> earlier = role.member(member.participant()).stream().toList();
-        List<Member> merged = CommitMember.merge(List.of(CommitMember.of(member)), earlier, protocol);
+        List<Member> existing = role.member(member.participant()).stream().toList();
+        List<Member> merged = CommitMember.merge(List.of(CommitMember.of(member)), existing, protocol);
         if (merged == null) {
-            return refused(role, RequestRefusal.BRANCH_CONFLICT);
+            return reject(role, RequestRefusal.BRANCH_CONFLICT);
         }
         List<Member> all = new ArrayList<>(role.members());
-        all.removeAll(earlier);
+        all.removeAll(existing);
         all.addAll(merged);
         return new Participation(all, null, null);
     }
@@ -51,7 +51,7 @@ public record Participation(
      */
     public static Participation freeze(CoordinatorRole role, @Nullable List<CommitMember> branches) {
         if (branches == null && role.members().isEmpty()) {
-            return refused(role, RequestRefusal.NO_BRANCHES);
+            return reject(role, RequestRefusal.NO_BRANCHES);
         }
         Protocol protocol = role.id().protocol();
         List<Member> all = branches == null ? role.members() : CommitMember.merge(branches, role.members(), protocol);
@@ -59,9 +59,9 @@ public record Participation(
             return new Participation(role.members(), null, AbortReason.of(AbortReason.Code.BRANCH_MISMATCH));
         }
         if (!all.stream().allMatch(m -> m.protocols().contains(protocol))) {
-            return refused(role, RequestRefusal.UNSUPPORTED_PROTOCOL);
+            return reject(role, RequestRefusal.UNSUPPORTED_PROTOCOL);
         }
-        return new Participation(all, null, refusing(all.stream().map(CommitMember::of)));
+        return new Participation(all, null, findNoVote(all.stream().map(CommitMember::of)));
     }
 
     /**
@@ -76,10 +76,10 @@ public record Participation(
         if (!same) {
             return new Participation(members, null, AbortReason.of(AbortReason.Code.BRANCH_MISMATCH));
         }
-        return new Participation(members, null, branches == null ? null : refusing(branches.stream()));
+        return new Participation(members, null, branches == null ? null : findNoVote(branches.stream()));
     }
 
-    private static @Nullable AbortReason refusing(Stream<CommitMember> branches) {
+    private static @Nullable AbortReason findNoVote(Stream<CommitMember> branches) {
         return branches.filter(branch -> branch.vote() == Vote.NO)
                 .findFirst()
                 .map(branch -> AbortReason.ofBranch(AbortReason.Code.VOTE_NO, branch.participant(), null))
@@ -100,7 +100,7 @@ public record Participation(
                 .toList();
     }
 
-    private static Participation refused(CoordinatorRole role, RequestRefusal refusal) {
+    private static Participation reject(CoordinatorRole role, RequestRefusal refusal) {
         return new Participation(role.members(), refusal, null);
     }
 }

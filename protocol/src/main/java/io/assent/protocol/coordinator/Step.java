@@ -44,31 +44,33 @@ public record Step(
             CoordinatorRole next,
             List<LogRecord.OfTransaction> append,
             @Nullable RequestRefusal refusal) {
-        List<ReplicaRequest> ask = next.asked();
-        if (!ask.isEmpty()) {
-            List<ReplicaRequest> asked = before.asked();
-            ask = ask.stream().filter(one -> !asked.contains(one)).toList();
+        List<ReplicaRequest> requests = next.asked();
+        if (!requests.isEmpty()) {
+            List<ReplicaRequest> previous = before.asked();
+            requests = requests.stream()
+                    .filter(request -> !previous.contains(request))
+                    .toList();
         }
-        return new Step(next, append, newlyOwed(before, next), ask, refusal);
+        return new Step(next, append, newMessages(before, next), requests, refusal);
     }
 
-    private static List<Message> newlyOwed(CoordinatorRole before, CoordinatorRole next) {
-        List<Message> owed = next.owed();
-        List<Message> known = owed.isEmpty() ? List.of() : before.owed();
-        if (known.isEmpty()) {
-            return owed;
+    private static List<Message> newMessages(CoordinatorRole before, CoordinatorRole next) {
+        List<Message> outstanding = next.owed();
+        List<Message> previous = outstanding.isEmpty() ? List.of() : before.owed();
+        if (previous.isEmpty()) {
+            return outstanding;
         }
-        Set<Matter> matters = LinkedHashSet.newLinkedHashSet(known.size());
-        known.forEach(message -> matters.add(Matter.of(message)));
-        List<Message> send = new ArrayList<>(owed);
-        send.removeIf(message -> matters.contains(Matter.of(message)));
+        Set<MessageKey> previousKeys = LinkedHashSet.newLinkedHashSet(previous.size());
+        previous.forEach(message -> previousKeys.add(MessageKey.of(message)));
+        List<Message> send = new ArrayList<>(outstanding);
+        send.removeIf(message -> previousKeys.contains(MessageKey.of(message)));
         return List.copyOf(send);
     }
 
     /** The key by which outstanding messages are compared: their type and their target branch. */
-    private record Matter(Class<?> type, String branch) {
-        static Matter of(Message message) {
-            return new Matter(message.getClass(), message.branch());
+    private record MessageKey(Class<?> type, String branch) {
+        static MessageKey of(Message message) {
+            return new MessageKey(message.getClass(), message.branch());
         }
     }
 }

@@ -32,36 +32,52 @@ public record MessageForm(
     public static MessageForm of(Message message, long now) {
         return switch (message) {
             case Message.Prepare m -> {
-                String left = Duration.ofMillis(Math.max(1, m.deadline() - now)).toString();
-                List<AcceptorAddress> to =
+                String remaining =
+                        Duration.ofMillis(Math.max(1, m.deadline() - now)).toString();
+                List<AcceptorAddress> targetAcceptors =
                         m.acceptors().stream().map(AcceptorAddress::of).toList();
-                yield form(m, "PREPARE", m.members()).withWork(left, m.token(), m.calls(), to.isEmpty() ? null : to);
+                yield create(m, "PREPARE", m.members())
+                        .withWork(remaining, m.token(), m.calls(), targetAcceptors.isEmpty() ? null : targetAcceptors);
             }
-            case Message.PreCommit m -> form(m, "PRE_COMMIT", m.members());
-            case Message.Commit m -> form(m, "COMMIT", m.members());
+            case Message.PreCommit m -> create(m, "PRE_COMMIT", m.members());
+            case Message.Commit m -> create(m, "COMMIT", m.members());
             case Message.CommitOnePhase m ->
-                form(m, "COMMIT_ONE_PHASE", null).withWork(null, m.token(), m.calls(), null);
-            case Message.Abort m -> form(m, "ABORT", null);
-            case Message.Inquire m -> form(m, "INQUIRE", null).withInquiry(m.fence(), m.from());
+                create(m, "COMMIT_ONE_PHASE", null).withWork(null, m.token(), m.calls(), null);
+            case Message.Abort m -> create(m, "ABORT", null);
+            case Message.Inquire m -> create(m, "INQUIRE", null).withInquiry(m.fence(), m.from());
         };
     }
 
-    private static MessageForm form(Message message, String type, @Nullable List<Member> members) {
+    private static MessageForm create(Message message, String type, @Nullable List<Member> members) {
         String id = message.transaction().toString();
         String protocol = message.protocol().name();
-        List<ParticipantAddress> named = members == null
+        List<ParticipantAddress> addresses = members == null
                 ? null
                 : members.stream()
                         .map(m -> new ParticipantAddress(m.participant(), m.endpoint()))
                         .toList();
         return new MessageForm(
-                id, message.branch(), type, protocol, message.term(), named, null, null, null, null, null, null);
+                id, message.branch(), type, protocol, message.term(), addresses, null, null, null, null, null, null);
     }
 
     private MessageForm withWork(
-            @Nullable String left, @Nullable String live, @Nullable Integer seen, @Nullable List<AcceptorAddress> to) {
+            @Nullable String remaining,
+            @Nullable String branchToken,
+            @Nullable Integer callCount,
+            @Nullable List<AcceptorAddress> targetAcceptors) {
         return new MessageForm(
-                transaction, branch, type, protocol, term, participants, left, live, seen, null, null, to);
+                transaction,
+                branch,
+                type,
+                protocol,
+                term,
+                participants,
+                remaining,
+                branchToken,
+                callCount,
+                null,
+                null,
+                targetAcceptors);
     }
 
     private MessageForm withInquiry(boolean fenced, @Nullable String peer) {
@@ -89,16 +105,17 @@ public record MessageForm(
         if (protocol != null && !protocol.equals(id.protocol().name())) {
             return Optional.empty();
         }
-        long sentIn = term == null ? id.birthTerm() : term;
+        long senderTerm = term == null ? id.birthTerm() : term;
         return switch (type) {
             case "PREPARE" ->
                 Optional.of(new Message.Prepare(
-                        id, branch, sentIn, members(), now + timeoutMillis(), token, calls, readAcceptors()));
-            case "PRE_COMMIT" -> Optional.of(new Message.PreCommit(id, branch, sentIn, members()));
-            case "COMMIT" -> Optional.of(new Message.Commit(id, branch, sentIn, members()));
-            case "COMMIT_ONE_PHASE" -> Optional.of(new Message.CommitOnePhase(id, branch, sentIn, token, calls));
-            case "ABORT" -> Optional.of(new Message.Abort(id, branch, sentIn));
-            case "INQUIRE" -> Optional.of(new Message.Inquire(id, branch, sentIn, Boolean.TRUE.equals(fence), from));
+                        id, branch, senderTerm, members(), now + timeoutMillis(), token, calls, readAcceptors()));
+            case "PRE_COMMIT" -> Optional.of(new Message.PreCommit(id, branch, senderTerm, members()));
+            case "COMMIT" -> Optional.of(new Message.Commit(id, branch, senderTerm, members()));
+            case "COMMIT_ONE_PHASE" -> Optional.of(new Message.CommitOnePhase(id, branch, senderTerm, token, calls));
+            case "ABORT" -> Optional.of(new Message.Abort(id, branch, senderTerm));
+            case "INQUIRE" ->
+                Optional.of(new Message.Inquire(id, branch, senderTerm, Boolean.TRUE.equals(fence), from));
             default -> Optional.empty();
         };
     }

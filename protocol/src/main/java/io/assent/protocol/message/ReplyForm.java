@@ -24,26 +24,37 @@ public record ReplyForm(
     /** Creates the JSON representation of the given reply. */
     public static ReplyForm of(Reply reply) {
         String id = reply.transaction().toString();
-        String by = reply.branch();
+        String branchId = reply.branch();
         return switch (reply) {
             case Reply.Voted r -> {
                 Boolean direct = r.direct() ? true : null;
-                yield new ReplyForm(id, by, "VOTE", r.vote().name(), r.reason(), null, null, null, null, direct);
+                yield new ReplyForm(id, branchId, "VOTE", r.vote().name(), r.reason(), null, null, null, null, direct);
             }
-            case Reply.Acknowledged r -> new ReplyForm(id, by, "ACK", null, null, null, null, null, null, null);
+            case Reply.Acknowledged r -> new ReplyForm(id, branchId, "ACK", null, null, null, null, null, null, null);
             case Reply.OutcomeReported r ->
-                new ReplyForm(id, by, "OUTCOME", null, r.reason(), r.outcome().name(), null, null, null, null);
+                new ReplyForm(
+                        id, branchId, "OUTCOME", null, r.reason(), r.outcome().name(), null, null, null, null);
             case Reply.StateReported r -> {
-                List<ParticipantAddress> known = r.participants().stream()
+                List<ParticipantAddress> addresses = r.participants().stream()
                         .map(name -> new ParticipantAddress(name, null))
                         .toList();
-                List<ParticipantAddress> told = known.isEmpty() ? null : known;
-                yield new ReplyForm(id, by, "STATE", null, null, null, r.state().name(), null, told, null);
+                List<ParticipantAddress> reported = addresses.isEmpty() ? null : addresses;
+                yield new ReplyForm(
+                        id, branchId, "STATE", null, null, null, r.state().name(), null, reported, null);
             }
             case Reply.Heuristic r ->
                 new ReplyForm(
-                        id, by, "HEURISTIC", null, null, null, null, r.kind().name(), null, null);
-            case Reply.Expired r -> new ReplyForm(id, by, "EXPIRED", null, null, null, null, null, null, null);
+                        id,
+                        branchId,
+                        "HEURISTIC",
+                        null,
+                        null,
+                        null,
+                        null,
+                        r.kind().name(),
+                        null,
+                        null);
+            case Reply.Expired r -> new ReplyForm(id, branchId, "EXPIRED", null, null, null, null, null, null, null);
         };
     }
 
@@ -59,8 +70,8 @@ public record ReplyForm(
         }
     }
 
-    private Optional<Reply> read(TransactionId id, String from, String kindOfReply) {
-        return switch (kindOfReply) {
+    private Optional<Reply> read(TransactionId id, String from, String replyType) {
+        return switch (replyType) {
             case "VOTE" ->
                 Optional.of(
                         new Reply.Voted(id, from, Vote.valueOf(required(vote)), reason, Boolean.TRUE.equals(direct)));
@@ -68,14 +79,14 @@ public record ReplyForm(
             case "OUTCOME" ->
                 Optional.of(new Reply.OutcomeReported(id, from, Outcome.valueOf(required(outcome)), reason));
             case "STATE" ->
-                Optional.of(new Reply.StateReported(id, from, BranchState.valueOf(required(state)), names()));
+                Optional.of(new Reply.StateReported(id, from, BranchState.valueOf(required(state)), participantIds()));
             case "HEURISTIC" -> Optional.of(new Reply.Heuristic(id, from, HeuristicKind.valueOf(required(kind))));
             case "EXPIRED" -> Optional.of(new Reply.Expired(id, from));
             default -> Optional.empty();
         };
     }
 
-    private List<String> names() {
+    private List<String> participantIds() {
         return participants == null
                 ? List.of()
                 : participants.stream()

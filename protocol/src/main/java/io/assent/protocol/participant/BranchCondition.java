@@ -44,14 +44,14 @@ public sealed interface BranchCondition {
      * @param doubted whether the state must be verified, for example after a commit or rollback with an uncertain
      *     result
      * @param votedTerm the term of the last PREPARE to which this instance replied YES, whose members are the peers
-     *     that may be queried; {@link #NOBODY} if this instance does not know in which terms the branch voted
+     *     that may be queried; {@link #UNKNOWN_TERM} if this instance does not know in which terms the branch voted
      */
     record Prepared(@Nullable Work work, boolean doubted, long votedTerm) implements BranchCondition {
 
         /**
          * The {@code votedTerm} of a branch whose votes are unknown to this instance. Such a branch queries no peers.
          */
-        static final long NOBODY = -1;
+        static final long UNKNOWN_TERM = -1;
     }
 
     /**

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class MessageTable {
 
     /** The number of empty reads required before concluding that the resource has no trace of a branch (rule P4). */
-    private static final int SCANS_TO_BELIEVE = 3;
+    private static final int REQUIRED_EMPTY_READS = 3;
 
     private final ParticipantBranch branch;
 
@@ -47,18 +47,18 @@ final class MessageTable {
             throw new IllegalArgumentException("The message is for another branch: " + message);
         }
         if (message instanceof Message.Prepare && message.term() < branch.seenTerm()) {
-            return branch.note(Notice.STALE_TERM);
+            return branch.emitNotice(Notice.STALE_TERM);
         }
-        PendingOperation busy = branch.operation();
-        if (busy != null && !busy.awaitsUnit() || isNotForUs(message)) {
-            return branch.note(Notice.UNANSWERED);
+        PendingOperation pending = branch.operation();
+        if (pending != null && !pending.awaitsUnit() || isInvalid(message)) {
+            return branch.emitNotice(Notice.UNANSWERED);
         }
-        boolean ofPeer = message instanceof Message.Inquire inquiry && inquiry.from() != null;
-        ParticipantBranch heard = ofPeer ? branch : branch.heard(message.term(), message.members());
-        PendingOperation operation = PendingOperation.of(new Asked(meaningOf(message)));
+        boolean fromPeer = message instanceof Message.Inquire inquiry && inquiry.from() != null;
+        ParticipantBranch updated = fromPeer ? branch : branch.withLeaderTerm(message.term(), message.members());
+        PendingOperation operation = PendingOperation.of(new Asked(effectiveMessage(message)));
         return branch.condition().doubted()
-                ? heard.readFacts(operation, false)
-                : new MessageTable(heard).answer(operation, meaningOf(message));
+                ? updated.readFacts(operation, false)
+                : new MessageTable(updated).handle(operation, effectiveMessage(message));
     }
 
     /**
@@ -66,7 +66,7 @@ final class MessageTable {
      * protocol that pre-commits. COMMIT and PRE_COMMIT must list the members. One-phase commit is not allowed when
      * acceptors decide the outcome (Q7).
      */
-    private static boolean isNotForUs(Message message) {
+    private static boolean isInvalid(Message message) {
         return switch (message) {
             case Message.Prepare m -> false;
             case Message.PreCommit m -> m.members().isEmpty() || !m.protocol().preCommits();
@@ -78,109 +78,110 @@ final class MessageTable {
     }
 
     /** Converts COMMIT or PRE_COMMIT to ABORT if this branch is not a member of the decision (rule L2). */
-    private Message meaningOf(Message message) {
-        boolean tellsCommit = message instanceof Message.Commit || message instanceof Message.PreCommit;
+    private Message effectiveMessage(Message message) {
+        boolean commitDecision = message instanceof Message.Commit || message instanceof Message.PreCommit;
         boolean member =
                 message.members().stream().anyMatch(m -> m.participant().equals(branch.participant()));
-        return tellsCommit && !member
+        return commitDecision && !member
                 ? new Message.Abort(branch.transaction(), branch.participant(), message.term())
                 : message;
     }
 
     /** Handles the message according to the branch's current state. */
-    BranchStep answer(PendingOperation operation, Message message) {
+    BranchStep handle(PendingOperation operation, Message message) {
         return switch (branch.condition()) {
             case Unknown c -> branch.readFacts(operation, true);
-            case Working c -> working(operation, c.work(), message);
-            case Prepared c -> prepared(operation, c, message);
-            case PreCommitted c -> preCommitted(operation, c, message);
-            case Committed c -> committed(c, message);
-            case Aborted c -> aborted(message);
+            case Working c -> whenWorking(operation, c.work(), message);
+            case Prepared c -> whenPrepared(operation, c, message);
+            case PreCommitted c -> whenPreCommitted(operation, c, message);
+            case Committed c -> whenCommitted(c, message);
+            case Aborted c -> whenAborted(message);
         };
     }
 
     /** Handles the message after a read found no trace of the branch in the resource. */
-    BranchStep answerWithoutFacts(PendingOperation operation, Message message) {
-        return branch.isInDoubt() ? gone(operation, message) : notVoted(operation, message);
+    BranchStep handleWithoutFacts(PendingOperation operation, Message message) {
+        return branch.isInDoubt() ? whenPreparedBranchMissing(operation, message) : whenNotVoted(operation, message);
     }
 
     // One method per row of the table.
 
-    private BranchStep notVoted(PendingOperation operation, Message message) {
+    private BranchStep whenNotVoted(PendingOperation operation, Message message) {
         return switch (message) {
             case Message.Prepare m -> branch.abandon(operation, AbortTexts.NO_LIVE_BRANCH);
-            case Message.PreCommit m -> branch.note(Notice.PRE_COMMIT_BEFORE_VOTE);
+            case Message.PreCommit m -> branch.emitNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
             case Message.Commit m -> commitWithoutFacts(operation);
             case Message.CommitOnePhase m -> branch.abandon(operation, AbortTexts.NO_LIVE_BRANCH);
-            case Message.Abort m -> branch.abandon(operation, AbortTexts.ABORT_WAS_TOLD);
-            case Message.Inquire m -> inquiryBeforeVote(operation, m);
+            case Message.Abort m -> branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
+            case Message.Inquire m -> handleInquiryBeforeVote(operation, m);
         };
     }
 
-    private BranchStep working(PendingOperation operation, Work work, Message message) {
+    private BranchStep whenWorking(PendingOperation operation, Work work, Message message) {
         return switch (message) {
             case Message.Prepare m ->
-                work.isMeantBy(m.token(), m.calls())
+                work.matches(m.token(), m.calls())
                         ? branch.prepare(operation)
-                        : branch.abandon(operation, AbortTexts.otherWork(work, m.token(), m.calls()));
-            case Message.PreCommit m -> branch.note(Notice.PRE_COMMIT_BEFORE_VOTE);
-            case Message.Commit m -> commitOfLiveWork(operation, work);
-            case Message.CommitOnePhase m -> onePhase(operation, work, m);
-            case Message.Abort m -> branch.abandon(operation, AbortTexts.ABORT_WAS_TOLD);
-            case Message.Inquire m -> inquiryBeforeVote(operation, m);
+                        : branch.abandon(operation, AbortTexts.describeMismatch(work, m.token(), m.calls()));
+            case Message.PreCommit m -> branch.emitNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
+            case Message.Commit m -> handleCommitOfLiveWork(operation, work);
+            case Message.CommitOnePhase m -> handleOnePhaseCommit(operation, work, m);
+            case Message.Abort m -> branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
+            case Message.Inquire m -> handleInquiryBeforeVote(operation, m);
         };
     }
 
-    private BranchStep prepared(PendingOperation operation, Prepared condition, Message message) {
+    private BranchStep whenPrepared(PendingOperation operation, Prepared condition, Message message) {
         Work work = condition.work();
         return switch (message) {
             case Message.Prepare m ->
-                isMeant(work, m.token(), m.calls())
-                        ? repeatedYes(condition, m)
+                matchesWork(work, m.token(), m.calls())
+                        ? voteYesAgain(condition, m)
                         : branch.vote(Vote.NO, AbortTexts.staysPrepared(work, m.token(), m.calls()));
-            case Message.PreCommit m -> branch.writeKnown(operation);
-            case Message.Commit m -> branch.obeyCommit(operation);
+            case Message.PreCommit m -> branch.persistDecision(operation);
+            case Message.Commit m -> branch.executeCommitDecision(operation);
             case Message.CommitOnePhase m ->
-                isMeant(work, m.token(), m.calls())
+                matchesWork(work, m.token(), m.calls())
                         ? branch.commitPrepared(operation)
-                        : branch.abandon(operation, AbortTexts.otherWork(work, m.token(), m.calls()));
-            case Message.Abort m -> branch.abandon(operation, AbortTexts.ABORT_WAS_TOLD);
-            case Message.Inquire m -> branch.state(BranchState.PREPARED, List.of());
+                        : branch.abandon(operation, AbortTexts.describeMismatch(work, m.token(), m.calls()));
+            case Message.Abort m -> branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
+            case Message.Inquire m -> branch.reportState(BranchState.PREPARED, List.of());
         };
     }
 
     /** Handles a message after the commit decision was persisted. A conflicting message is either late or erroneous. */
-    private BranchStep preCommitted(PendingOperation operation, PreCommitted known, Message message) {
+    private BranchStep whenPreCommitted(PendingOperation operation, PreCommitted condition, Message message) {
         return switch (message) {
             case Message.Prepare m -> branch.vote(Vote.YES, null);
             // A decision that was learned from a lookup has no members yet, so store them now.
-            case Message.PreCommit m -> known.members().isEmpty() ? branch.writeKnown(operation) : acknowledge();
+            case Message.PreCommit m ->
+                condition.members().isEmpty() ? branch.persistDecision(operation) : acknowledge();
             case Message.Commit m -> branch.commitPrepared(operation);
-            case Message.CommitOnePhase m -> branch.note(Notice.ONE_PHASE_AFTER_PRE_COMMIT);
-            case Message.Abort m -> branch.note(Notice.ABORT_AFTER_PRE_COMMIT);
-            case Message.Inquire m -> branch.state(BranchState.PRE_COMMITTED, known.members());
+            case Message.CommitOnePhase m -> branch.emitNotice(Notice.ONE_PHASE_AFTER_PRE_COMMIT);
+            case Message.Abort m -> branch.emitNotice(Notice.ABORT_AFTER_PRE_COMMIT);
+            case Message.Inquire m -> branch.reportState(BranchState.PRE_COMMITTED, condition.members());
         };
     }
 
-    private BranchStep committed(Committed known, Message message) {
+    private BranchStep whenCommitted(Committed condition, Message message) {
         return switch (message) {
-            case Message.Prepare m -> branch.note(Notice.LATE_PREPARE);
+            case Message.Prepare m -> branch.emitNotice(Notice.LATE_PREPARE);
             case Message.PreCommit m -> acknowledge();
             case Message.Commit m -> acknowledge();
-            case Message.CommitOnePhase m -> outcome(Outcome.COMMITTED, null);
-            case Message.Abort m -> heuristic(HeuristicKind.COMMIT, Notice.ABORT_AFTER_COMMIT);
-            case Message.Inquire m -> branch.state(BranchState.COMMITTED, known.members());
+            case Message.CommitOnePhase m -> reportOutcome(Outcome.COMMITTED, null);
+            case Message.Abort m -> reportHeuristic(HeuristicKind.COMMIT, Notice.ABORT_AFTER_COMMIT);
+            case Message.Inquire m -> branch.reportState(BranchState.COMMITTED, condition.members());
         };
     }
 
-    private BranchStep aborted(Message message) {
+    private BranchStep whenAborted(Message message) {
         return switch (message) {
             case Message.Prepare m -> branch.vote(Vote.NO, AbortTexts.rolledBack(branch.why()));
-            case Message.PreCommit m -> branch.note(Notice.PRE_COMMIT_BEFORE_VOTE);
-            case Message.Commit m -> heuristic(HeuristicKind.ROLLBACK, Notice.COMMIT_AFTER_ABORT);
-            case Message.CommitOnePhase m -> outcome(Outcome.ABORTED, AbortTexts.rolledBack(branch.why()));
+            case Message.PreCommit m -> branch.emitNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
+            case Message.Commit m -> reportHeuristic(HeuristicKind.ROLLBACK, Notice.COMMIT_AFTER_ABORT);
+            case Message.CommitOnePhase m -> reportOutcome(Outcome.ABORTED, AbortTexts.rolledBack(branch.why()));
             case Message.Abort m -> acknowledge();
-            case Message.Inquire m -> branch.state(BranchState.ABORTED, List.of());
+            case Message.Inquire m -> branch.reportState(BranchState.ABORTED, List.of());
         };
     }
 
@@ -190,14 +191,15 @@ final class MessageTable {
      * <p>Nothing is concluded from the missing data. A message that carries an outcome is obeyed. A fencing INQUIRE
      * attempts to write the tombstone, whose key reveals whether the branch is prepared, committed or rolled back.
      */
-    private BranchStep gone(PendingOperation operation, Message message) {
+    private BranchStep whenPreparedBranchMissing(PendingOperation operation, Message message) {
         return switch (message) {
-            case Message.Prepare m -> branch.unanswered(operation.cause());
-            case Message.PreCommit m -> branch.unanswered(operation.cause());
+            case Message.Prepare m -> branch.endWithoutResult(operation.cause());
+            case Message.PreCommit m -> branch.endWithoutResult(operation.cause());
             case Message.Commit m -> commitWithoutFacts(operation);
             case Message.CommitOnePhase m -> branch.abandon(operation, AbortTexts.NO_LIVE_BRANCH);
-            case Message.Abort m -> branch.abandon(operation, AbortTexts.ABORT_WAS_TOLD);
-            case Message.Inquire m -> m.fence() ? branch.bury(operation) : branch.unanswered(operation.cause());
+            case Message.Abort m -> branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
+            case Message.Inquire m ->
+                m.fence() ? branch.writeTombstone(operation) : branch.endWithoutResult(operation.cause());
         };
     }
 
@@ -207,15 +209,15 @@ final class MessageTable {
      * Handles INQUIRE for a branch that has not voted. A fencing leader or a peer will act on the reply, so the branch
      * aborts first to make the reply final.
      */
-    private BranchStep inquiryBeforeVote(PendingOperation operation, Message.Inquire inquiry) {
+    private BranchStep handleInquiryBeforeVote(PendingOperation operation, Message.Inquire inquiry) {
         return inquiry.fence() || inquiry.from() != null
                 ? branch.abandon(operation, AbortTexts.FENCED)
-                : branch.state(BranchState.NOT_VOTED, List.of());
+                : branch.reportState(BranchState.NOT_VOTED, List.of());
     }
 
-    private BranchStep onePhase(PendingOperation operation, Work work, Message.CommitOnePhase message) {
-        if (!work.isMeantBy(message.token(), message.calls())) {
-            return branch.abandon(operation, AbortTexts.otherWork(work, message.token(), message.calls()));
+    private BranchStep handleOnePhaseCommit(PendingOperation operation, Work work, Message.CommitOnePhase message) {
+        if (!work.matches(message.token(), message.calls())) {
+            return branch.abandon(operation, AbortTexts.describeMismatch(work, message.token(), message.calls()));
         }
         return work.writing()
                 ? branch.commitOnePhase(operation)
@@ -229,11 +231,11 @@ final class MessageTable {
      * error. Read-only work does not hold the key, and a late duplicate of a call may have opened it next to a prepared
      * or committed branch. It is safe to roll that work back and read the state of the other branch from the resource.
      */
-    private BranchStep commitOfLiveWork(PendingOperation operation, Work work) {
+    private BranchStep handleCommitOfLiveWork(PendingOperation operation, Work work) {
         if (work.writing()) {
-            return branch.note(Notice.COMMIT_BEFORE_VOTE);
+            return branch.emitNotice(Notice.COMMIT_BEFORE_VOTE);
         }
-        return work.running() ? branch.note(Notice.UNANSWERED) : branch.rollBackLive(operation);
+        return work.running() ? branch.emitNotice(Notice.UNANSWERED) : branch.rollBackLive(operation);
     }
 
     /** Handles a commit outcome, from a message or a lookup, for a branch that has left no trace in the resource. */
@@ -242,22 +244,23 @@ final class MessageTable {
             // The transaction has been forgotten, so any remaining live work is obsolete.
             return branch.rollBackLive(operation);
         }
-        if (operation.emptyScans() < SCANS_TO_BELIEVE) {
+        if (operation.emptyScans() < REQUIRED_EMPTY_READS) {
             return branch.readFacts(operation, true);
         }
-        MessageTable nothing = new MessageTable(branch.with(new Unknown(null), null));
+        MessageTable reset = new MessageTable(branch.with(new Unknown(null), null));
         return operation.cause() instanceof Asked
-                ? nothing.heuristic(HeuristicKind.HAZARD, Notice.COMMIT_WITHOUT_FACTS)
-                : nothing.branch.note(Notice.COMMIT_WITHOUT_FACTS);
+                ? reset.reportHeuristic(HeuristicKind.HAZARD, Notice.COMMIT_WITHOUT_FACTS)
+                : reset.branch.emitNotice(Notice.COMMIT_WITHOUT_FACTS);
     }
 
     /**
      * Repeats a YES vote. If this instance does not know in which terms the branch voted, it still gains no peers,
      * because an earlier leader may have listed different members.
      */
-    private BranchStep repeatedYes(Prepared condition, Message.Prepare prepare) {
-        boolean known = condition.votedTerm() != Prepared.NOBODY;
-        Prepared voted = new Prepared(condition.work(), condition.doubted(), known ? prepare.term() : Prepared.NOBODY);
+    private BranchStep voteYesAgain(Prepared condition, Message.Prepare prepare) {
+        boolean termKnown = condition.votedTerm() != Prepared.UNKNOWN_TERM;
+        Prepared voted =
+                new Prepared(condition.work(), condition.doubted(), termKnown ? prepare.term() : Prepared.UNKNOWN_TERM);
         return branch.with(voted, branch.operation()).vote(Vote.YES, null);
     }
 
@@ -267,20 +270,20 @@ final class MessageTable {
      * <p>A recovered branch whose work is unknown never matches, even if the message has no token. The branch may have
      * had a token before the restart, in which case it would have voted NO on the same message.
      */
-    private static boolean isMeant(@Nullable Work work, @Nullable String token, @Nullable Integer calls) {
-        return work != null && work.isMeantBy(token, calls);
+    private static boolean matchesWork(@Nullable Work work, @Nullable String token, @Nullable Integer calls) {
+        return work != null && work.matches(token, calls);
     }
 
     private BranchStep acknowledge() {
         return branch.reply(new Reply.Acknowledged(branch.transaction(), branch.participant()));
     }
 
-    private BranchStep outcome(Outcome outcome, @Nullable String reason) {
+    private BranchStep reportOutcome(Outcome outcome, @Nullable String reason) {
         return branch.reply(new Reply.OutcomeReported(branch.transaction(), branch.participant(), outcome, reason));
     }
 
-    private BranchStep heuristic(HeuristicKind kind, Notice notice) {
-        return branch.say(
+    private BranchStep reportHeuristic(HeuristicKind kind, Notice notice) {
+        return branch.emit(
                 new BranchAction.Reply(new Reply.Heuristic(branch.transaction(), branch.participant(), kind)),
                 new BranchAction.Note(notice));
     }

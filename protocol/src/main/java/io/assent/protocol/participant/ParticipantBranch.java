@@ -54,7 +54,7 @@ public record ParticipantBranch(
      * The maximum number of attempts at a commit or rollback within one operation. After that the message receives no
      * reply, and its sender retries it.
      */
-    static final int TRIES = 3;
+    static final int MAX_ATTEMPTS = 3;
 
     public ParticipantBranch {
         members = List.copyOf(members);
@@ -142,21 +142,21 @@ public record ParticipantBranch(
     }
 
     /** Acts on a coordinator's commit decision. Under THREE_PHASE, the decision is first persisted for the peers. */
-    BranchStep obeyCommit(PendingOperation next) {
-        return protocol().preCommits() ? writeKnown(next) : commitPrepared(next);
+    BranchStep executeCommitDecision(PendingOperation next) {
+        return protocol().preCommits() ? persistDecision(next) : commitPrepared(next);
     }
 
     BranchStep commitPrepared(PendingOperation next) {
-        return next.tries() >= TRIES
+        return next.tries() >= MAX_ATTEMPTS
                 ? giveUp(next)
-                : begin(next.triedAgain().at(Stage.COMMITTING), new BranchAction.CommitPrepared());
+                : begin(next.nextAttempt().at(Stage.COMMITTING), new BranchAction.CommitPrepared());
     }
 
-    BranchStep writeKnown(PendingOperation next) {
-        return next.tries() >= TRIES
+    BranchStep persistDecision(PendingOperation next) {
+        return next.tries() >= MAX_ATTEMPTS
                 ? giveUp(next)
                 : begin(
-                        next.triedAgain().at(Stage.WRITING_KNOWN),
+                        next.nextAttempt().at(Stage.WRITING_KNOWN),
                         new BranchAction.WriteKnown(membersOfDecision(next)));
     }
 
@@ -183,7 +183,7 @@ public record ParticipantBranch(
      * @param reason a human-readable reason for the rollback
      */
     BranchStep abandon(PendingOperation next, String reason) {
-        return because(reason).rollBack(next);
+        return withReasonIfAbsent(reason).rollBack(next);
     }
 
     /** Rolls back the branch. A running unit of work owns the connection, so it is cancelled and awaited first. */
@@ -191,10 +191,10 @@ public record ParticipantBranch(
         if (isRunning()) {
             return awaitUnitEnd(next);
         }
-        if (isInDoubt() || next.obeysAbort()) {
+        if (isInDoubt() || next.executesAbortDecision()) {
             return begin(next.at(Stage.ROLLING_BACK), new BranchAction.RollBack());
         }
-        return holdsLiveWork() ? rollBackLive(next) : bury(next);
+        return holdsLiveWork() ? rollBackLive(next) : writeTombstone(next);
     }
 
     BranchStep rollBackLive(PendingOperation next) {
@@ -204,7 +204,7 @@ public record ParticipantBranch(
     /**
      * Writes the tombstone without rolling back. The insert fails on its key if the branch is prepared or committed.
      */
-    BranchStep bury(PendingOperation next) {
+    BranchStep writeTombstone(PendingOperation next) {
         return begin(next.at(Stage.WRITING_TOMBSTONE), new BranchAction.WriteTombstone());
     }
 
@@ -214,63 +214,64 @@ public record ParticipantBranch(
      */
     private BranchStep awaitWork(PendingOperation next) {
         return operation == null || operation.stage() == Stage.AWAITING_WORK
-                ? with(condition, next.at(Stage.AWAITING_WORK)).say()
-                : note(Notice.UNANSWERED);
+                ? with(condition, next.at(Stage.AWAITING_WORK)).emit()
+                : emitNotice(Notice.UNANSWERED);
     }
 
     private BranchStep awaitUnitEnd(PendingOperation next) {
         if (operation == null || operation.stage() == Stage.AWAITING_WORK) {
             return begin(next.at(Stage.AWAITING_UNIT_END), new BranchAction.CancelUnit());
         }
-        return next.obeysAbort()
-                ? with(condition, next.at(Stage.AWAITING_UNIT_END)).say()
-                : note(Notice.UNANSWERED);
+        return next.executesAbortDecision()
+                ? with(condition, next.at(Stage.AWAITING_UNIT_END)).emit()
+                : emitNotice(Notice.UNANSWERED);
     }
 
     // Replies and notices.
 
-    BranchStep say(BranchAction... actions) {
+    BranchStep emit(BranchAction... actions) {
         return new BranchStep(this, List.of(actions));
     }
 
-    BranchStep note(Notice notice) {
-        return say(new BranchAction.Note(notice));
+    BranchStep emitNotice(Notice notice) {
+        return emit(new BranchAction.Note(notice));
     }
 
     BranchStep reply(Reply reply) {
-        return say(new BranchAction.Reply(reply));
+        return emit(new BranchAction.Reply(reply));
     }
 
     BranchStep vote(Vote vote, @Nullable String reason) {
         return reply(new Reply.Voted(transaction, participant, vote, reason));
     }
 
-    BranchStep state(BranchState state, List<Member> known) {
+    BranchStep reportState(BranchState state, List<Member> known) {
         List<String> names = known.stream().map(Member::participant).toList();
         return reply(new Reply.StateReported(transaction, participant, state, names));
     }
 
-    BranchStep giveUp(PendingOperation given) {
-        return with(condition, null).unanswered(given.cause());
+    BranchStep giveUp(PendingOperation pending) {
+        return with(condition, null).endWithoutResult(pending.cause());
     }
 
     /** Ends an operation whose result is uncertain. The sender of a message is expected to retry. */
-    BranchStep unanswered(Cause cause) {
+    BranchStep endWithoutResult(Cause cause) {
         return switch (cause) {
-            case Asked asked when asked.message() instanceof Message.Inquire -> state(BranchState.UNKNOWN, List.of());
-            case Asked asked -> note(Notice.UNANSWERED);
-            case VoteAsked asked -> say(new BranchAction.ReportVote(Vote.NO));
-            default -> say(); // No caller is waiting for a response.
+            case Asked asked
+            when asked.message() instanceof Message.Inquire -> reportState(BranchState.UNKNOWN, List.of());
+            case Asked asked -> emitNotice(Notice.UNANSWERED);
+            case VoteAsked asked -> emit(new BranchAction.ReportVote(Vote.NO));
+            default -> emit(); // No caller is waiting for a response.
         };
     }
 
     /** Ends an operation for a transaction that is at or below a horizon and has left no trace (rule P7). */
-    BranchStep expired(Cause cause) {
-        ParticipantBranch gone = with(new Unknown(null), null);
+    BranchStep endAsExpired(Cause cause) {
+        ParticipantBranch reset = with(new Unknown(null), null);
         return switch (cause) {
-            case Asked asked -> gone.reply(new Reply.Expired(transaction, participant));
-            case VoteAsked asked -> gone.say(new BranchAction.ReportVote(Vote.NO));
-            default -> gone.say(); // No caller is waiting for a response.
+            case Asked asked -> reset.reply(new Reply.Expired(transaction, participant));
+            case VoteAsked asked -> reset.emit(new BranchAction.ReportVote(Vote.NO));
+            default -> reset.emit(); // No caller is waiting for a response.
         };
     }
 
@@ -284,7 +285,7 @@ public record ParticipantBranch(
     /**
      * Marks the state as uncertain. {@code unprepared} is the work that a branch that is not in doubt may still hold.
      */
-    ParticipantBranch doubted(@Nullable Work unprepared) {
+    ParticipantBranch markUncertain(@Nullable Work unprepared) {
         BranchCondition uncertain = switch (condition) {
             case Prepared c -> new Prepared(c.work(), true, c.votedTerm());
             case PreCommitted c -> new PreCommitted(c.work(), c.members(), true, c.patienceEnded());
@@ -294,34 +295,34 @@ public record ParticipantBranch(
     }
 
     /** Records the reason for a rollback, unless one is already recorded. */
-    ParticipantBranch because(String reason) {
-        return why != null ? this : explained(reason);
+    ParticipantBranch withReasonIfAbsent(String reason) {
+        return why != null ? this : withReason(reason);
     }
 
     /** Clears the rollback reason, which belongs to an earlier attempt and does not apply to the current branch. */
-    ParticipantBranch afresh() {
-        return explained(null);
+    ParticipantBranch withoutReason() {
+        return withReason(null);
     }
 
-    private ParticipantBranch explained(@Nullable String newWhy) {
+    private ParticipantBranch withReason(@Nullable String newReason) {
         return new ParticipantBranch(
-                transaction, participant, condition, operation, seenTerm, members, overdue, belowHorizon, newWhy);
+                transaction, participant, condition, operation, seenTerm, members, overdue, belowHorizon, newReason);
     }
 
     /** Records a leader's term, and its member list unless a higher term has been seen. */
-    ParticipantBranch heard(long term, List<Member> named) {
-        List<Member> known = named.isEmpty() || term < seenTerm ? members : named;
+    ParticipantBranch withLeaderTerm(long term, List<Member> listed) {
+        List<Member> known = listed.isEmpty() || term < seenTerm ? members : listed;
         long highest = Math.max(term, seenTerm);
         return new ParticipantBranch(
                 transaction, participant, condition, operation, highest, known, overdue, belowHorizon, why);
     }
 
-    ParticipantBranch outOfTime() {
+    ParticipantBranch markOverdue() {
         return new ParticipantBranch(
                 transaction, participant, condition, operation, seenTerm, members, true, belowHorizon, why);
     }
 
-    ParticipantBranch forgottenElsewhere() {
+    ParticipantBranch markBelowHorizon() {
         return new ParticipantBranch(
                 transaction, participant, condition, operation, seenTerm, members, overdue, true, why);
     }

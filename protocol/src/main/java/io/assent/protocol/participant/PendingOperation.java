@@ -67,11 +67,11 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
         return new PendingOperation(newStage, cause, tries, emptyScans);
     }
 
-    PendingOperation triedAgain() {
+    PendingOperation nextAttempt() {
         return new PendingOperation(stage, cause, tries + 1, emptyScans);
     }
 
-    PendingOperation scannedEmpty() {
+    PendingOperation withEmptyRead() {
         return new PendingOperation(stage, cause, tries, emptyScans + 1);
     }
 
@@ -81,7 +81,7 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
     }
 
     /** Returns whether the operation was started by a COMMIT message. */
-    boolean obeysCommit() {
+    boolean isCommitRequest() {
         return cause instanceof Asked asked && asked.message() instanceof Message.Commit;
     }
 
@@ -89,7 +89,7 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
      * Returns whether the operation carries out an abort decision. If so, a prepared branch is rolled back too,
      * regardless of which instance prepared it.
      */
-    boolean obeysAbort() {
+    boolean executesAbortDecision() {
         return cause instanceof Asked asked && asked.message() instanceof Message.Abort
                 || cause instanceof Learned learned && !learned.committed();
     }

@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
 public record Work(@Nullable String token, int calls, boolean writing, boolean running) {
 
     /** Returns whether a message with the given token and call count refers to exactly this work (rule L8). */
-    boolean isMeantBy(@Nullable String otherToken, @Nullable Integer otherCalls) {
+    boolean matches(@Nullable String otherToken, @Nullable Integer otherCalls) {
         if (token == null) {
             return otherToken == null && (otherCalls == null || otherCalls == calls);
         }
         return token.equals(otherToken) && otherCalls != null && otherCalls == calls;
     }
 
-    Work begun(boolean newCall, boolean nowWriting) {
+    Work withUnitStarted(boolean newCall, boolean nowWriting) {
         return new Work(token, newCall ? calls + 1 : calls, writing || nowWriting, true);
     }
 
-    Work ended() {
+    Work withUnitEnded() {
         return new Work(token, calls, writing, false);
     }
 }

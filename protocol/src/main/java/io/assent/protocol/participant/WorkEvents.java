@@ -23,35 +23,35 @@ final class WorkEvents {
         this.branch = branch;
     }
 
-    BranchStep workRequested(BranchEvent.WorkRequested request) {
-        PendingOperation busy = branch.operation();
-        if (busy != null) {
-            return refuse(busy.stage() == Stage.PREPARING ? Refusal.BRANCH_PREPARED : Refusal.TRANSACTION_OVER);
+    BranchStep onWorkRequested(BranchEvent.WorkRequested request) {
+        PendingOperation pending = branch.operation();
+        if (pending != null) {
+            return reject(pending.stage() == Stage.PREPARING ? Refusal.BRANCH_PREPARED : Refusal.TRANSACTION_OVER);
         }
         if (branch.overdue() || branch.belowHorizon()) {
-            return refuse(Refusal.TRANSACTION_OVER);
+            return reject(Refusal.TRANSACTION_OVER);
         }
         return switch (branch.condition()) {
-            case Unknown c when c.work() != null -> refuse(Refusal.TRANSACTION_OVER);
-            case Unknown c -> request.token() != null ? refuse(Refusal.BRANCH_LOST) : beginWork(true, request);
-            case Working c -> workOn(c.work(), request);
-            case Prepared c -> refuse(Refusal.BRANCH_PREPARED);
-            case PreCommitted c -> refuse(Refusal.BRANCH_PREPARED);
-            case Committed c -> refuse(Refusal.TRANSACTION_OVER);
-            case Aborted c -> refuse(Refusal.TRANSACTION_OVER);
+            case Unknown c when c.work() != null -> reject(Refusal.TRANSACTION_OVER);
+            case Unknown c -> request.token() != null ? reject(Refusal.BRANCH_LOST) : beginWork(true, request);
+            case Working c -> continueWork(c.work(), request);
+            case Prepared c -> reject(Refusal.BRANCH_PREPARED);
+            case PreCommitted c -> reject(Refusal.BRANCH_PREPARED);
+            case Committed c -> reject(Refusal.TRANSACTION_OVER);
+            case Aborted c -> reject(Refusal.TRANSACTION_OVER);
         };
     }
 
-    private BranchStep workOn(Work work, BranchEvent.WorkRequested request) {
+    private BranchStep continueWork(Work work, BranchEvent.WorkRequested request) {
         if (work.running()) {
             throw new IllegalStateException("A unit of work is still running in " + branch);
         }
         if (request.token() != null && !request.token().equals(work.token())) {
-            return refuse(Refusal.BRANCH_LOST);
+            return reject(Refusal.BRANCH_LOST);
         }
         return isWriting(request) && !work.writing()
                 ? beginWork(false, request)
-                : grant(branch, work.begun(request.newCall(), work.writing()));
+                : grant(branch, work.withUnitStarted(request.newCall(), work.writing()));
     }
 
     private BranchStep beginWork(boolean open, BranchEvent.WorkRequested request) {
@@ -68,68 +68,72 @@ final class WorkEvents {
         return request.writing() || !branch.protocol().allowsShortcuts();
     }
 
-    BranchStep workBegan(BranchEvent.WorkBegan report, PendingOperation operation) {
-        WorkAsked asked = (WorkAsked) operation.cause();
+    BranchStep onWorkBegan(BranchEvent.WorkBegan report, PendingOperation operation) {
+        WorkAsked request = (WorkAsked) operation.cause();
         Work open = branch.work();
         Work work = open != null ? open : new Work(report.token(), report.calls(), false, false);
-        return grant(open != null ? branch : branch.afresh(), work.begun(asked.newCall(), asked.writing()));
+        return grant(
+                open != null ? branch : branch.withoutReason(),
+                work.withUnitStarted(request.newCall(), request.writing()));
     }
 
     private static BranchStep grant(ParticipantBranch branch, Work work) {
-        return branch.with(new Working(work), null).say(new BranchAction.GrantWork());
+        return branch.with(new Working(work), null).emit(new BranchAction.GrantWork());
     }
 
     /** Rejects a unit of work that could not begin. An open branch is rolled back, since its work is now incomplete. */
-    BranchStep workNotBegun(Obstacle obstacle) {
-        BranchAction refusal = new BranchAction.RefuseWork(
+    BranchStep onWorkNotBegun(Obstacle obstacle) {
+        BranchAction rejection = new BranchAction.RefuseWork(
                 switch (obstacle) {
                     case TOMBSTONE, COMMITTED, FORGOTTEN -> Refusal.TRANSACTION_OVER;
                     case KEY_HELD -> Refusal.BRANCH_ELSEWHERE;
                     case FAILED -> Refusal.UNAVAILABLE;
                 });
         if (branch.holdsLiveWork()) {
-            BranchStep step = branch.abandon(PendingOperation.of(new Alone()), AbortTexts.COULD_NOT_GO_ON);
+            BranchStep step = branch.abandon(PendingOperation.of(new Alone()), AbortTexts.WORK_NOT_CONTINUED);
             return new BranchStep(
                     step.next(),
-                    Stream.concat(Stream.of(refusal), step.actions().stream()).toList());
+                    Stream.concat(Stream.of(rejection), step.actions().stream()).toList());
         }
-        ParticipantBranch left = obstacle == Obstacle.FORGOTTEN ? branch.forgottenElsewhere() : branch;
+        ParticipantBranch updated = obstacle == Obstacle.FORGOTTEN ? branch.markBelowHorizon() : branch;
         BranchCondition found = switch (obstacle) {
             case TOMBSTONE -> new Aborted();
             // Under THREE_PHASE, leave the state unknown so that the persisted members are read when they are needed.
             case COMMITTED -> branch.protocol().preCommits() ? new Unknown(null) : new Committed();
             case KEY_HELD, FORGOTTEN, FAILED -> new Unknown(null);
         };
-        return left.with(found, null).say(refusal);
+        return updated.with(found, null).emit(rejection);
     }
 
-    BranchStep voteRequested() {
+    BranchStep onVoteRequested() {
         PendingOperation operation = PendingOperation.of(new VoteAsked());
         if (branch.operation() != null) {
-            return report(Vote.NO);
+            return reportVote(Vote.NO);
         }
         return switch (branch.condition()) {
             case Working c ->
-                c.work().running() ? branch.abandon(operation, AbortTexts.CALL_RAN) : branch.prepare(operation);
-            case Prepared c -> report(c.doubted() ? Vote.NO : Vote.YES);
-            case PreCommitted c -> report(Vote.YES);
-            default -> report(Vote.NO);
+                c.work().running()
+                        ? branch.abandon(operation, AbortTexts.CALL_STILL_RUNNING)
+                        : branch.prepare(operation);
+            case Prepared c -> reportVote(c.doubted() ? Vote.NO : Vote.YES);
+            case PreCommitted c -> reportVote(Vote.YES);
+            default -> reportVote(Vote.NO);
         };
     }
 
-    private BranchStep report(Vote vote) {
-        return branch.say(new BranchAction.ReportVote(vote));
+    private BranchStep reportVote(Vote vote) {
+        return branch.emit(new BranchAction.ReportVote(vote));
     }
 
-    BranchStep workAbandoned() {
-        PendingOperation busy = branch.operation();
-        if (!(branch.condition() instanceof Working) || busy != null && busy.stage() != Stage.AWAITING_WORK) {
-            return branch.say();
+    BranchStep onWorkAbandoned() {
+        PendingOperation pending = branch.operation();
+        if (!(branch.condition() instanceof Working) || pending != null && pending.stage() != Stage.AWAITING_WORK) {
+            return branch.emit();
         }
-        return branch.abandon(busy != null ? busy : PendingOperation.of(new Alone()), AbortTexts.GIVEN_UP);
+        return branch.abandon(pending != null ? pending : PendingOperation.of(new Alone()), AbortTexts.SHUTTING_DOWN);
     }
 
-    private BranchStep refuse(Refusal reason) {
-        return branch.say(new BranchAction.RefuseWork(reason));
+    private BranchStep reject(Refusal reason) {
+        return branch.emit(new BranchAction.RefuseWork(reason));
     }
 }

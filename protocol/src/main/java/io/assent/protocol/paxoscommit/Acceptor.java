@@ -28,11 +28,11 @@ public final class Acceptor {
 
     private final AcceptorId self;
     private final int group;
-    private final NavigableMap<TransactionId, AcceptorState> held = new TreeMap<>();
+    private final NavigableMap<TransactionId, AcceptorState> unlearned = new TreeMap<>();
     private final LearnedTransactions learned = new LearnedTransactions();
     private final List<AcceptorRequest.Seal> seals = new ArrayList<>();
     private final SortedMap<Long, Horizon> horizons = new TreeMap<>();
-    private long roundsUsed;
+    private long lastReservedRound;
 
     /**
      * Creates an acceptor with empty state.
@@ -80,12 +80,12 @@ public final class Acceptor {
         if (id.group() != group) {
             return unchanged(new AcceptorReply.Misaddressed(self));
         }
-        if (request instanceof AcceptorRequest.Learned && !held.containsKey(id)) {
+        if (request instanceof AcceptorRequest.Learned && !unlearned.containsKey(id)) {
             return unchanged(new AcceptorReply.Noted());
         }
-        Step refusal = belowFloor(request);
-        if (refusal != null) {
-            return refusal;
+        Step rejection = checkHorizonAndSeals(request);
+        if (rejection != null) {
+            return rejection;
         }
         AcceptorState.Step step = state(id).on(request);
         return new Step(step.record(), step.reply());
@@ -95,17 +95,17 @@ public final class Acceptor {
      * Checks a request against the horizon and the seals (Q6), and returns the rejection or null. No ballot is allowed
      * at or below the horizon, and only the seal's ballot may start in a sealed range.
      */
-    private @Nullable Step belowFloor(AcceptorRequest.OfTransaction request) {
+    private @Nullable Step checkHorizonAndSeals(AcceptorRequest.OfTransaction request) {
         TransactionId id = request.transaction();
         if (!(request instanceof AcceptorRequest.Learned) && isForgotten(id)) {
-            return rejected(id, Reason.FORGOTTEN);
+            return reject(id, Reason.FORGOTTEN);
         }
-        Ballot sealed = ballotOfSeals(id);
+        Ballot sealed = highestSealBallot(id);
         return switch (request) {
-            case AcceptorRequest.VoteBundle ignored when !sealed.isZero() -> rejected(id, Reason.SEALED);
+            case AcceptorRequest.VoteBundle ignored when !sealed.isZero() -> reject(id, Reason.SEALED);
             case AcceptorRequest.Phase1a r
-            when !sealed.isZero() && r.ballot().isAbove(sealed) -> rejected(id, Reason.SEALED);
-            case AcceptorRequest.Phase1a r when sealed.isAbove(r.ballot()) -> refused(id, sealed);
+            when !sealed.isZero() && r.ballot().isAbove(sealed) -> reject(id, Reason.SEALED);
+            case AcceptorRequest.Phase1a r when sealed.isAbove(r.ballot()) -> refuseBelowSeal(id, sealed);
             case AcceptorRequest.Phase2a r
             when sealed.isAbove(r.ballot()) ->
                 unchanged(new AcceptorReply.Refused(
@@ -120,38 +120,38 @@ public final class Acceptor {
      */
     private Step onSeal(AcceptorRequest.Seal seal) {
         List<TransactionId> reported =
-                held.navigableKeySet().stream().filter(seal::covers).toList();
+                unlearned.navigableKeySet().stream().filter(seal::covers).toList();
         Ballot highest = Ballot.ZERO;
         for (TransactionId id : reported) {
             highest = Ballot.max(highest, state(id).promised());
         }
         boolean outdated = false;
-        for (AcceptorRequest.Seal standing : seals) {
-            if (standing.overlaps(seal)) {
-                highest = Ballot.max(highest, standing.ballot());
-                outdated |= standing.leaderTerm() > seal.leaderTerm();
+        for (AcceptorRequest.Seal existing : seals) {
+            if (existing.overlaps(seal)) {
+                highest = Ballot.max(highest, existing.ballot());
+                outdated |= existing.leaderTerm() > seal.leaderTerm();
             }
         }
         if (outdated || highest.isAbove(seal.ballot())) {
             return unchanged(new AcceptorReply.SealRefused(seal, highest));
         }
         AcceptorReply reply = new AcceptorReply.Sealed(seal, reported);
-        boolean stands = seals.stream().anyMatch(standing -> standing.includes(seal));
-        return new Step(stands ? null : new AcceptorRecord.SealSet(seal), reply);
+        boolean alreadySealed = seals.stream().anyMatch(existing -> existing.includes(seal));
+        return new Step(alreadySealed ? null : new AcceptorRecord.SealSet(seal), reply);
     }
 
     private Step onList(AcceptorRequest.ListUnlearned list) {
         TransactionId after = list.after();
-        NavigableSet<TransactionId> all = held.navigableKeySet();
+        NavigableSet<TransactionId> all = unlearned.navigableKeySet();
         SortedSet<TransactionId> rest = after == null ? all : all.tailSet(after, false);
         return unchanged(
                 new AcceptorReply.Unlearned(rest.stream().limit(list.limit()).toList()));
     }
 
     private Step onForget(AcceptorRequest.Forget forget) {
-        Horizon standing = horizon(forget.incarnation());
-        if (forget.horizon().compareTo(standing) <= 0) {
-            return unchanged(new AcceptorReply.Forgotten(forget.incarnation(), standing));
+        Horizon existing = horizon(forget.incarnation());
+        if (forget.horizon().compareTo(existing) <= 0) {
+            return unchanged(new AcceptorReply.Forgotten(forget.incarnation(), existing));
         }
         return new Step(
                 new AcceptorRecord.HorizonPassed(forget.incarnation(), forget.horizon()),
@@ -159,7 +159,7 @@ public final class Acceptor {
     }
 
     private Step onRounds(AcceptorRequest.TakeRounds request) {
-        long first = Math.max(request.atLeast(), Math.addExact(roundsUsed, 1));
+        long first = Math.max(request.atLeast(), Math.addExact(lastReservedRound, 1));
         long last = Math.addExact(first, request.count() - 1);
         return new Step(new AcceptorRecord.RoundsUsed(last), new AcceptorReply.RoundsTaken(first, last));
     }
@@ -168,12 +168,12 @@ public final class Acceptor {
         return new Step(null, reply);
     }
 
-    private Step refused(TransactionId id, Ballot sealed) {
+    private Step refuseBelowSeal(TransactionId id, Ballot sealed) {
         return unchanged(
                 new AcceptorReply.Refused(id, Ballot.max(sealed, state(id).promised())));
     }
 
-    private static Step rejected(TransactionId id, Reason reason) {
+    private static Step reject(TransactionId id, Reason reason) {
         return unchanged(new AcceptorReply.Rejected(id, reason));
     }
 
@@ -184,23 +184,23 @@ public final class Acceptor {
      */
     public void apply(AcceptorRecord record) {
         switch (record) {
-            case AcceptorRecord.OfTransaction r -> keep(state(r.transaction()).apply(r));
+            case AcceptorRecord.OfTransaction r -> store(state(r.transaction()).apply(r));
             case AcceptorRecord.SealSet r -> {
                 seals.removeIf(r.seal()::includes);
                 seals.add(r.seal());
             }
             case AcceptorRecord.HorizonPassed r -> forget(r.incarnation(), r.horizon());
-            case AcceptorRecord.RoundsUsed r -> roundsUsed = Math.max(roundsUsed, r.last());
+            case AcceptorRecord.RoundsUsed r -> lastReservedRound = Math.max(lastReservedRound, r.last());
         }
     }
 
-    private void keep(AcceptorState state) {
+    private void store(AcceptorState state) {
         TransactionId id = state.transaction();
         if (state.learned()) {
-            held.remove(id);
+            unlearned.remove(id);
             learned.add(id);
         } else {
-            held.put(id, state);
+            unlearned.put(id, state);
         }
     }
 
@@ -218,7 +218,7 @@ public final class Acceptor {
 
     /** Returns the state of a transaction, or {@link AcceptorState#unknown} if the acceptor has none. */
     public AcceptorState state(TransactionId id) {
-        AcceptorState state = held.get(id);
+        AcceptorState state = unlearned.get(id);
         if (state != null) {
             return state;
         }
@@ -227,7 +227,7 @@ public final class Acceptor {
 
     /** Returns one record that captures all state to retain for the transaction, or null if there is none. */
     public AcceptorRecord.@Nullable OfTransaction kept(TransactionId id) {
-        AcceptorState state = held.get(id);
+        AcceptorState state = unlearned.get(id);
         if (state != null) {
             return new AcceptorRecord.Kept(state);
         }
@@ -239,8 +239,8 @@ public final class Acceptor {
         List<AcceptorRecord> records = new ArrayList<>();
         horizons.forEach((incarnation, horizon) -> records.add(new AcceptorRecord.HorizonPassed(incarnation, horizon)));
         seals.forEach(seal -> records.add(new AcceptorRecord.SealSet(seal)));
-        if (roundsUsed > 0) {
-            records.add(new AcceptorRecord.RoundsUsed(roundsUsed));
+        if (lastReservedRound > 0) {
+            records.add(new AcceptorRecord.RoundsUsed(lastReservedRound));
         }
         return records;
     }
@@ -252,7 +252,7 @@ public final class Acceptor {
 
     /** Returns the number of transactions that have a vote, promise or accepted value and are not LEARNED yet. */
     public int size() {
-        return held.size();
+        return unlearned.size();
     }
 
     private Horizon horizon(long incarnation) {
@@ -260,7 +260,7 @@ public final class Acceptor {
     }
 
     /** Returns the highest ballot among the seals that cover the transaction, or ballot 0 if none does. */
-    private Ballot ballotOfSeals(TransactionId id) {
+    private Ballot highestSealBallot(TransactionId id) {
         Ballot sealed = Ballot.ZERO;
         for (AcceptorRequest.Seal seal : seals) {
             sealed = seal.covers(id) ? Ballot.max(sealed, seal.ballot()) : sealed;

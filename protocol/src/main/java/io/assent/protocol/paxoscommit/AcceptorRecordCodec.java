@@ -64,22 +64,22 @@ public final class AcceptorRecordCodec {
     private static void write(DataOutput out, AcceptorRecord record) throws IOException {
         switch (record) {
             case AcceptorRecord.Promised r -> {
-                start(out, 1, r);
+                writeHeader(out, 1, r);
                 writeBallot(out, r.ballot());
             }
             case AcceptorRecord.Voted r -> {
-                start(out, 2, r);
+                writeHeader(out, 2, r);
                 writeRegistrar(out, r.registered());
                 RecordFields.writeAll(out, r.prepared(), DataOutput::writeUTF);
             }
             case AcceptorRecord.Accepted r -> {
-                start(out, 3, r);
+                writeHeader(out, 3, r);
                 writeBallot(out, r.ballot());
                 writeProposal(out, r.proposal());
             }
-            case AcceptorRecord.MarkedLearned r -> start(out, 4, r);
+            case AcceptorRecord.MarkedLearned r -> writeHeader(out, 4, r);
             case AcceptorRecord.Kept r -> {
-                start(out, 5, r);
+                writeHeader(out, 5, r);
                 writeState(out, r.state());
             }
             case AcceptorRecord.SealSet r -> writeSeal(out, r.seal());
@@ -122,7 +122,7 @@ public final class AcceptorRecordCodec {
         return new AcceptorRecord.Voted(id, (Registered) registrar, RecordFields.readAll(in, DataInput::readUTF));
     }
 
-    private static void start(DataOutput out, int kind, AcceptorRecord.OfTransaction record) throws IOException {
+    private static void writeHeader(DataOutput out, int kind, AcceptorRecord.OfTransaction record) throws IOException {
         out.writeByte(kind);
         RecordFields.writeId(out, record.transaction());
     }

@@ -39,7 +39,7 @@ public sealed interface AcceptorRequest {
     record Phase1a(TransactionId transaction, Ballot ballot) implements OfTransaction {
         public Phase1a {
             checkProtocol(transaction);
-            checkAboveVotes(ballot);
+            checkAboveZero(ballot);
         }
     }
 
@@ -47,7 +47,7 @@ public sealed interface AcceptorRequest {
     record Phase2a(TransactionId transaction, Ballot ballot, Proposal proposal) implements OfTransaction {
         public Phase2a {
             checkProtocol(transaction);
-            checkAboveVotes(ballot);
+            checkAboveZero(ballot);
         }
     }
 
@@ -78,7 +78,7 @@ public sealed interface AcceptorRequest {
     record Seal(long incarnation, long fromTerm, Horizon horizon, long leaderTerm, Ballot ballot)
             implements AcceptorRequest {
         public Seal {
-            checkAboveVotes(ballot);
+            checkAboveZero(ballot);
             if (fromTerm > horizon.term()) {
                 throw new IllegalArgumentException(
                         "A seal from term " + fromTerm + " to " + horizon + " has an empty range");
@@ -148,7 +148,7 @@ public sealed interface AcceptorRequest {
         }
     }
 
-    private static void checkAboveVotes(Ballot ballot) {
+    private static void checkAboveZero(Ballot ballot) {
         if (ballot.isZero()) {
             throw new IllegalArgumentException("Ballot 0 is reserved for votes");
         }

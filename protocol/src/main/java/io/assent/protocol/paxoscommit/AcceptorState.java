@@ -65,8 +65,8 @@ public record AcceptorState(
         }
         return switch (request) {
             case AcceptorRequest.VoteBundle votes -> onVotes(votes);
-            case AcceptorRequest.Phase1a request1a -> on1a(request1a);
-            case AcceptorRequest.Phase2a request2a -> on2a(request2a);
+            case AcceptorRequest.Phase1a request1a -> onPhase1a(request1a);
+            case AcceptorRequest.Phase2a request2a -> onPhase2a(request2a);
             case AcceptorRequest.Learned ignored ->
                 learned
                         ? unchanged(new AcceptorReply.Noted())
@@ -79,45 +79,45 @@ public record AcceptorState(
      */
     private Step onVotes(AcceptorRequest.VoteBundle votes) {
         if (!promised.isZero()) {
-            return refused();
+            return rejectWithPromise();
         }
-        Acceptance<RegistrarValue> standing = registrar;
-        if (standing != null && !standing.value().equals(votes.registered())) {
-            return contradiction();
+        Acceptance<RegistrarValue> existing = registrar;
+        if (existing != null && !existing.value().equals(votes.registered())) {
+            return rejectAsContradiction();
         }
         AcceptorReply reply = new AcceptorReply.VotesAccepted(transaction, votes.registered(), votes.prepared());
-        List<String> fresh = votes.prepared().stream()
+        List<String> newVoters = votes.prepared().stream()
                 .filter(participant -> !branches.containsKey(participant))
                 .toList();
-        return standing != null && fresh.isEmpty()
+        return existing != null && newVoters.isEmpty()
                 ? unchanged(reply)
                 : changed(
-                        new AcceptorRecord.Voted(transaction, standing == null ? votes.registered() : null, fresh),
+                        new AcceptorRecord.Voted(transaction, existing == null ? votes.registered() : null, newVoters),
                         reply);
     }
 
-    private Step on1a(AcceptorRequest.Phase1a request) {
+    private Step onPhase1a(AcceptorRequest.Phase1a request) {
         if (!request.ballot().isAbove(promised)) {
-            return refused();
+            return rejectWithPromise();
         }
-        return changed(new AcceptorRecord.Promised(transaction, request.ballot()), report(request.ballot()));
+        return changed(new AcceptorRecord.Promised(transaction, request.ballot()), createPhase1b(request.ballot()));
     }
 
-    private Step on2a(AcceptorRequest.Phase2a request) {
+    private Step onPhase2a(AcceptorRequest.Phase2a request) {
         Ballot ballot = request.ballot();
         if (promised.isAbove(ballot)) {
-            return refused();
+            return rejectWithPromise();
         }
         AcceptorReply reply = new AcceptorReply.Phase2b(transaction, ballot);
         AcceptorRecord.Accepted record = new AcceptorRecord.Accepted(transaction, ballot, request.proposal());
         if (registrar == null || !registrar.ballot().equals(ballot)) {
             return changed(record, reply);
         }
-        return apply(record).equals(this) ? unchanged(reply) : contradiction();
+        return apply(record).equals(this) ? unchanged(reply) : rejectAsContradiction();
     }
 
     /** Creates the phase 1b reply for the given ballot. */
-    AcceptorReply.Phase1b report(Ballot ballot) {
+    AcceptorReply.Phase1b createPhase1b(Ballot ballot) {
         return new AcceptorReply.Phase1b(transaction, ballot, registrar, branches);
     }
 
@@ -129,11 +129,11 @@ public record AcceptorState(
         return new Step(this, null, reply);
     }
 
-    private Step refused() {
+    private Step rejectWithPromise() {
         return unchanged(new AcceptorReply.Refused(transaction, promised));
     }
 
-    private Step contradiction() {
+    private Step rejectAsContradiction() {
         return unchanged(new AcceptorReply.Rejected(transaction, Reason.CONTRADICTION));
     }
 
@@ -144,15 +144,15 @@ public record AcceptorState(
      */
     public AcceptorState apply(AcceptorRecord.OfTransaction record) {
         return switch (record) {
-            case AcceptorRecord.Promised r -> promising(r.ballot());
-            case AcceptorRecord.Voted r -> voted(r);
-            case AcceptorRecord.Accepted r -> accepting(r);
+            case AcceptorRecord.Promised r -> withPromise(r.ballot());
+            case AcceptorRecord.Voted r -> withVotes(r);
+            case AcceptorRecord.Accepted r -> withAccepted(r);
             case AcceptorRecord.MarkedLearned ignored -> known(transaction);
             case AcceptorRecord.Kept r -> r.state();
         };
     }
 
-    private AcceptorState promising(Ballot ballot) {
+    private AcceptorState withPromise(Ballot ballot) {
         if (promised.isAbove(ballot)) {
             throw new IllegalStateException("A promise for ballot " + ballot
                     + " follows a promise for the higher ballot " + promised + " in transaction " + transaction
@@ -161,8 +161,8 @@ public record AcceptorState(
         return new AcceptorState(transaction, ballot, registrar, branches, learned);
     }
 
-    private AcceptorState voted(AcceptorRecord.Voted record) {
-        AcceptorState open = promising(Ballot.ZERO);
+    private AcceptorState withVotes(AcceptorRecord.Voted record) {
+        AcceptorState open = withPromise(Ballot.ZERO);
         SortedMap<String, Acceptance<BranchValue>> next = new TreeMap<>(branches);
         record.prepared()
                 .forEach(participant -> next.put(participant, new Acceptance<>(Ballot.ZERO, BranchValue.PREPARED)));
@@ -175,8 +175,8 @@ public record AcceptorState(
                 learned);
     }
 
-    private AcceptorState accepting(AcceptorRecord.Accepted record) {
-        AcceptorState promising = promising(record.ballot());
+    private AcceptorState withAccepted(AcceptorRecord.Accepted record) {
+        AcceptorState promising = withPromise(record.ballot());
         SortedMap<String, Acceptance<BranchValue>> next = new TreeMap<>(branches);
         record.proposal()
                 .branches()

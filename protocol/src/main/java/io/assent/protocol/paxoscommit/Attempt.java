@@ -18,7 +18,7 @@ sealed interface Attempt {
      *
      * @param atLeast the lowest round that can succeed
      */
-    record TakingRound(long atLeast) implements Attempt {}
+    record ReservingRound(long atLeast) implements Attempt {}
 
     /** Phase 1: the proposer is collecting promises from a majority. */
     record Promising(Ballot ballot, SortedMap<AcceptorId, AcceptorReply.Phase1b> promises) implements Attempt {}
@@ -32,7 +32,7 @@ sealed interface Attempt {
     }
 
     /** Adds a promise. Once a majority has promised, determines the proposal and moves to phase 2. */
-    default Attempt promised(AcceptorList acceptors, AcceptorId from, AcceptorReply.Phase1b promise) {
+    default Attempt onPromise(AcceptorList acceptors, AcceptorId from, AcceptorReply.Phase1b promise) {
         if (!(this instanceof Promising promising) || !promise.ballot().equals(promising.ballot())) {
             return this;
         }
@@ -46,24 +46,24 @@ sealed interface Attempt {
      * Handles a refusal, and restarts with a higher round if the acceptor's promise blocks this ballot. A promise for
      * this same ballot also blocks it if the phase 1b reply was lost, because an acceptor promises a ballot only once.
      */
-    default Attempt refused(AcceptorList acceptors, AcceptorId from, Ballot promised) {
-        boolean inTheWay = switch (this) {
-            case TakingRound a -> false;
+    default Attempt onRefusal(AcceptorList acceptors, AcceptorId from, Ballot promised) {
+        boolean blocked = switch (this) {
+            case ReservingRound a -> false;
             case Promising a ->
                 promised.isAbove(a.ballot())
                         || promised.equals(a.ballot()) && !a.promises().containsKey(from);
             case Accepting a -> promised.isAbove(a.ballot());
         };
-        return inTheWay ? new TakingRound(promised.roundAbove(acceptors)) : this;
+        return blocked ? new ReservingRound(promised.roundAbove(acceptors)) : this;
     }
 
     /**
      * Returns the outstanding requests: a round reservation at the proposer's own acceptor, phase 1a for the acceptors
      * that have not promised yet, or phase 2a for all acceptors.
      */
-    default List<AcceptorCall> asked(TransactionId transaction, AcceptorList acceptors, AcceptorId self) {
+    default List<AcceptorCall> pendingRequests(TransactionId transaction, AcceptorList acceptors, AcceptorId self) {
         return switch (this) {
-            case TakingRound a -> List.of(new AcceptorCall(self, new AcceptorRequest.TakeRounds(a.atLeast(), 1)));
+            case ReservingRound a -> List.of(new AcceptorCall(self, new AcceptorRequest.TakeRounds(a.atLeast(), 1)));
             case Promising a ->
                 acceptors.acceptors().stream()
                         .map(AcceptorList.Entry::id)

@@ -43,35 +43,35 @@ public record Ballots(
         return new Ballots(accepted, direct, next, attempt);
     }
 
-    Ballots sentDirectly(String participant) {
+    Ballots withDirectVote(String participant) {
         Set<String> all = new TreeSet<>(direct);
         all.add(participant);
         return new Ballots(accepted, all, tally, attempt);
     }
 
     /** Returns the state after an acceptor's reply. */
-    Ballots after(Place place, AcceptorCall call, AcceptorReply reply) {
+    Ballots onReply(Place place, AcceptorCall call, AcceptorReply reply) {
         AcceptorList acceptors = place.acceptors();
         return switch (reply) {
-            case AcceptorReply.VotesAccepted r -> votesAccepted(call.to(), r);
+            case AcceptorReply.VotesAccepted r -> onVotesAccepted(call.to(), r);
             // A duplicate reply must not start the same ballot twice.
             case AcceptorReply.RoundsTaken r ->
-                attempt instanceof Attempt.TakingRound taking && r.first() >= taking.atLeast()
+                attempt instanceof Attempt.ReservingRound reserving && r.first() >= reserving.atLeast()
                         ? with(Attempt.of(Ballot.of(acceptors, r.first(), place.self())))
                         : this;
-            case AcceptorReply.Phase1b r -> attempt == null ? this : with(attempt.promised(acceptors, call.to(), r));
+            case AcceptorReply.Phase1b r -> attempt == null ? this : with(attempt.onPromise(acceptors, call.to(), r));
             case AcceptorReply.Phase2b r ->
-                call.request() instanceof AcceptorRequest.Phase2a asked
-                                && asked.ballot().equals(r.ballot())
-                        ? with(tally.with(call.to(), r.ballot(), asked.proposal()))
+                call.request() instanceof AcceptorRequest.Phase2a request
+                                && request.ballot().equals(r.ballot())
+                        ? with(tally.with(call.to(), r.ballot(), request.proposal()))
                         : this;
             case AcceptorReply.Refused r ->
-                attempt == null ? this : with(attempt.refused(acceptors, call.to(), r.promised()));
+                attempt == null ? this : with(attempt.onRefusal(acceptors, call.to(), r.promised()));
             default -> this; // Includes Misaddressed: replaced storage no longer counts as this acceptor (Q1).
         };
     }
 
-    private Ballots votesAccepted(AcceptorId from, AcceptorReply.VotesAccepted votes) {
+    private Ballots onVotesAccepted(AcceptorId from, AcceptorReply.VotesAccepted votes) {
         SortedMap<AcceptorId, List<String>> all = new TreeMap<>(accepted);
         List<String> known = new ArrayList<>(all.getOrDefault(from, List.of()));
         votes.prepared().stream().filter(p -> !known.contains(p)).forEach(known::add);
@@ -83,7 +83,7 @@ public record Ballots(
      * Returns the participant list (J) that was chosen or is being proposed, with each vote set to YES. Returns the
      * given members if there is no such list.
      */
-    List<Member> registeredOf(List<Member> members) {
+    List<Member> registeredMembers(List<Member> members) {
         Registered registered = tally.registered();
         if (registered == null
                 && attempt instanceof Attempt.Accepting accepting
@@ -103,7 +103,7 @@ public record Ballots(
     }
 
     /** Returns the calls that relay each member's YES vote to every acceptor that has not reported it. */
-    List<ReplicaRequest> relayed(TransactionId id, AcceptorList acceptors, List<Member> members) {
+    List<ReplicaRequest> relayRequests(TransactionId id, AcceptorList acceptors, List<Member> members) {
         Registered registered = new Registered(members.stream()
                 .map(m -> new RegistrarValue.Address(m.participant(), m.endpoint()))
                 .toList());

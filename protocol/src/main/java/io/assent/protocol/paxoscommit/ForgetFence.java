@@ -33,11 +33,11 @@ public final class ForgetFence {
     private final Supplier<GroupState> state;
     private final AcceptorAccess access;
     private final Recover recover;
-    private final long patienceMillis;
+    private final long sealTimeoutMillis;
     private Horizon sealed = Horizon.NONE;
-    private Horizon urgent = Horizon.NONE;
-    private long leastRound = 1;
-    private @Nullable Sealing sealing;
+    private Horizon resealUpTo = Horizon.NONE;
+    private long minRound = 1;
+    private @Nullable SealAttempt currentAttempt;
 
     /** Sends the leader's requests to acceptors. */
     public interface AcceptorAccess {
@@ -54,9 +54,9 @@ public final class ForgetFence {
     }
 
     /** A range of terms that share an acceptor list, and the acceptors that have sealed it so far. */
-    private record Range(AcceptorList acceptors, long fromTerm, Horizon to, Set<AcceptorId> by) {
+    private record Range(AcceptorList acceptors, long fromTerm, Horizon to, Set<AcceptorId> sealedBy) {
         boolean isSealed() {
-            return acceptors.isMajority(by);
+            return acceptors.isMajority(sealedBy);
         }
 
         boolean covers(TransactionId id) {
@@ -71,14 +71,14 @@ public final class ForgetFence {
      *
      * @param reported the transactions that must be recovered before the attempt is complete
      */
-    private record Sealing(long since, Horizon target, List<Range> ranges, Set<TransactionId> reported) {}
+    private record SealAttempt(long startedAt, Horizon target, List<Range> ranges, Set<TransactionId> reported) {}
 
     /**
      * Creates a fence that has not sealed anything yet.
      *
      * @param table the leader's transactions and term
      * @param state supplies the applied state of the leader's replica
-     * @param patienceMillis the time after which an incomplete seal is retried with a higher ballot, since a reply may
+     * @param sealTimeoutMillis the time after which an incomplete seal is retried with a higher ballot, since a reply may
      *     have been lost
      */
     public ForgetFence(
@@ -86,12 +86,12 @@ public final class ForgetFence {
             Supplier<GroupState> state,
             AcceptorAccess access,
             Recover recover,
-            long patienceMillis) {
+            long sealTimeoutMillis) {
         this.table = table;
         this.state = state;
         this.access = access;
         this.recover = recover;
-        this.patienceMillis = patienceMillis;
+        this.sealTimeoutMillis = sealTimeoutMillis;
     }
 
     /**
@@ -119,22 +119,22 @@ public final class ForgetFence {
     /** Schedules a new seal, because an existing seal blocks the recovery of the given transaction. */
     public void isInTheWay(TransactionId id) {
         Horizon birth = Horizon.of(id);
-        urgent = birth.compareTo(urgent) > 0 ? birth : urgent;
+        resealUpTo = birth.compareTo(resealUpTo) > 0 ? birth : resealUpTo;
     }
 
     /** Completes the current seal if it is finished, and starts a seal that {@link #isInTheWay} has scheduled. */
     public void work(long now) {
-        Sealing running = sealing;
+        SealAttempt running = currentAttempt;
         if (running != null && isComplete(running)) {
             sealed = running.target().compareTo(sealed) > 0 ? running.target() : sealed;
-            sealing = null;
+            currentAttempt = null;
         }
-        if (!urgent.equals(Horizon.NONE) && seal(urgent, now)) {
-            urgent = Horizon.NONE;
+        if (!resealUpTo.equals(Horizon.NONE) && seal(resealUpTo, now)) {
+            resealUpTo = Horizon.NONE;
         }
     }
 
-    private boolean isComplete(Sealing running) {
+    private boolean isComplete(SealAttempt running) {
         return running.ranges().stream().allMatch(Range::isSealed)
                 && running.reported().stream()
                         .noneMatch(
@@ -147,13 +147,13 @@ public final class ForgetFence {
      */
     private boolean seal(Horizon target, long now) {
         LogRecord.Founded founded = state.get().founded();
-        Sealing running = sealing;
-        if (founded == null || running != null && now - running.since() < patienceMillis) {
+        SealAttempt running = currentAttempt;
+        if (founded == null || running != null && now - running.startedAt() < sealTimeoutMillis) {
             return false;
         }
-        Sealing fresh = new Sealing(now, target, rangesUpTo(target), new TreeSet<>());
-        sealing = fresh;
-        fresh.ranges().forEach(range -> takeRound(fresh, range, founded.incarnation()));
+        SealAttempt attempt = new SealAttempt(now, target, rangesUpTo(target), new TreeSet<>());
+        currentAttempt = attempt;
+        attempt.ranges().forEach(range -> reserveRoundAndSeal(attempt, range, founded.incarnation()));
         return true;
     }
 
@@ -177,47 +177,49 @@ public final class ForgetFence {
                                 last.acceptors(),
                                 last.fromTerm(),
                                 new Horizon(entry.getKey() - 1, Long.MAX_VALUE),
-                                last.by()));
+                                last.sealedBy()));
             }
             ranges.add(new Range(entry.getValue(), entry.getKey(), to, new TreeSet<>()));
         }
         return ranges;
     }
 
-    private void takeRound(Sealing of, Range range, long incarnation) {
+    private void reserveRoundAndSeal(SealAttempt attempt, Range range, long incarnation) {
         AcceptorList.Entry own = access.own(range.acceptors());
         if (own == null) {
             return; // A replica outside the list has no ballot. Storage mismatches are reported to the operator.
         }
-        access.ask(own, new AcceptorRequest.TakeRounds(leastRound, 1), reply -> {
+        access.ask(own, new AcceptorRequest.TakeRounds(minRound, 1), reply -> {
             if (reply instanceof AcceptorReply.RoundsTaken taken) {
                 Ballot ballot = Ballot.of(range.acceptors(), taken.first(), own.id());
                 AcceptorRequest.Seal seal =
                         new AcceptorRequest.Seal(incarnation, range.fromTerm(), range.to(), table.term(), ballot);
                 range.acceptors()
                         .acceptors()
-                        .forEach(acceptor -> access.ask(acceptor, seal, answer -> heard(of, range, acceptor, answer)));
+                        .forEach(acceptor -> access.ask(
+                                acceptor, seal, response -> onSealReply(attempt, range, acceptor, response)));
             }
         });
     }
 
-    private void heard(Sealing of, Range range, AcceptorList.Entry from, @Nullable AcceptorReply answer) {
-        if (!of.equals(sealing)) {
+    private void onSealReply(
+            SealAttempt attempt, Range range, AcceptorList.Entry from, @Nullable AcceptorReply response) {
+        if (!attempt.equals(currentAttempt)) {
             return;
         }
-        if (answer instanceof AcceptorReply.Sealed report) {
-            range.by().add(from.id());
+        if (response instanceof AcceptorReply.Sealed report) {
+            range.sealedBy().add(from.id());
             Set<TransactionId> found = new TreeSet<>(report.held());
             // Also recover the leader's transactions that no acceptor reported, since the seal blocks their own
             // ballots.
             table.ids().stream().filter(range::covers).forEach(found::add);
             for (TransactionId id : found) {
-                if (of.reported().add(id)) {
+                if (attempt.reported().add(id)) {
                     recover.recover(id, report.seal().ballot());
                 }
             }
-        } else if (answer instanceof AcceptorReply.SealRefused refused) {
-            leastRound = Math.max(leastRound, refused.promised().roundAbove(range.acceptors()));
+        } else if (response instanceof AcceptorReply.SealRefused refused) {
+            minRound = Math.max(minRound, refused.promised().roundAbove(range.acceptors()));
         }
     }
 }

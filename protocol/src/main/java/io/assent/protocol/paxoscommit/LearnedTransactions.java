@@ -16,7 +16,7 @@ import java.util.TreeMap;
 final class LearnedTransactions {
 
     /** The number of transactions per chunk. A chunk occupies at most 8 KiB and is removed as a whole. */
-    private static final int TOGETHER = 1 << 16;
+    private static final int CHUNK_SIZE = 1 << 16;
 
     private final NavigableMap<Chunk, BitSet> chunks = new TreeMap<>();
 
@@ -28,11 +28,11 @@ final class LearnedTransactions {
                 .thenComparingLong(Chunk::number);
 
         static Chunk of(TransactionId id) {
-            return new Chunk(id.incarnation(), id.birthTerm(), id.sequence() / TOGETHER);
+            return new Chunk(id.incarnation(), id.birthTerm(), id.sequence() / CHUNK_SIZE);
         }
 
         Horizon lastBirth() {
-            return new Horizon(term, (number + 1) * TOGETHER - 1);
+            return new Horizon(term, (number + 1) * CHUNK_SIZE - 1);
         }
 
         @Override
@@ -42,12 +42,12 @@ final class LearnedTransactions {
     }
 
     void add(TransactionId id) {
-        chunks.computeIfAbsent(Chunk.of(id), chunk -> new BitSet()).set(bit(id));
+        chunks.computeIfAbsent(Chunk.of(id), chunk -> new BitSet()).set(bitIndex(id));
     }
 
     boolean contains(TransactionId id) {
         BitSet bits = chunks.get(Chunk.of(id));
-        return bits != null && bits.get(bit(id));
+        return bits != null && bits.get(bitIndex(id));
     }
 
     /** Removes the chunks that are entirely at or below the horizon. At most one partly covered chunk remains. */
@@ -62,7 +62,7 @@ final class LearnedTransactions {
         return chunks.size();
     }
 
-    private static int bit(TransactionId id) {
-        return (int) (id.sequence() % TOGETHER);
+    private static int bitIndex(TransactionId id) {
+        return (int) (id.sequence() % CHUNK_SIZE);
     }
 }

@@ -56,7 +56,7 @@ public record PaxosCommitCoordinator(
     public record Place(AcceptorList acceptors, AcceptorId self) {
 
         /** Returns the acceptors with the leader's own first, because its reply needs no network hop. */
-        List<AcceptorList.Entry> ownFirst() {
+        List<AcceptorList.Entry> acceptorsWithOwnFirst() {
             return acceptors.acceptors().stream()
                     .sorted(Comparator.comparing(entry -> !entry.id().equals(self)))
                     .toList();
@@ -72,7 +72,7 @@ public record PaxosCommitCoordinator(
      * the log first.
      */
     public static Step begin(Origin origin, Place place) {
-        PaxosCommitCoordinator begun = undecided(origin, place, Phase.ACTIVE, null, 0, Acknowledgements.NONE);
+        PaxosCommitCoordinator begun = createUndecided(origin, place, Phase.ACTIVE, null, 0, Acknowledgements.NONE);
         return new Step(begun, origin.key() == null ? List.of() : List.of(origin.enrolled(null)), List.of(), null);
     }
 
@@ -81,7 +81,7 @@ public record PaxosCommitCoordinator(
      * acknowledgements or resolutions are outstanding.
      */
     public static Step takeOver(OpenTransaction found, Origin origin, Place place) {
-        return undecided(origin, place, Phase.DECIDING, null, found.decidedAt(), Acknowledgements.of(found))
+        return createUndecided(origin, place, Phase.DECIDING, null, found.decidedAt(), Acknowledgements.of(found))
                 .on(new CoordinatorEvent.Looked(new TransactionStatus.Open(found)), 0);
     }
 
@@ -90,11 +90,11 @@ public record PaxosCommitCoordinator(
      */
     public static Step recover(Origin origin, Place place) {
         PaxosCommitCoordinator recovering =
-                undecided(origin, place, Phase.DECIDING, new Attempt.TakingRound(1), 0, Acknowledgements.NONE);
+                createUndecided(origin, place, Phase.DECIDING, new Attempt.ReservingRound(1), 0, Acknowledgements.NONE);
         return new Step(recovering, List.of(), List.of(), recovering.asked(), null);
     }
 
-    private static PaxosCommitCoordinator undecided(
+    private static PaxosCommitCoordinator createUndecided(
             Origin origin,
             Place place,
             Phase phase,
@@ -113,8 +113,8 @@ public record PaxosCommitCoordinator(
      * @param ballot the ballot of the seal that covers this transaction
      */
     public Step underSeal(Ballot ballot) {
-        boolean tries = phase == Phase.DECIDING && ballots.attempt() != null;
-        Ballots next = tries ? ballots.with(Attempt.of(ballot)) : ballots;
+        boolean ballotRunning = phase == Phase.DECIDING && ballots.attempt() != null;
+        Ballots next = ballotRunning ? ballots.with(Attempt.of(ballot)) : ballots;
         return Step.between(
                 this,
                 new PaxosCommitCoordinator(
@@ -124,7 +124,7 @@ public record PaxosCommitCoordinator(
     }
 
     /** Returns whether the transaction is being recovered and its members are not known yet. */
-    boolean isUnknown() {
+    boolean isRecoveringMembers() {
         return phase == Phase.DECIDING && members.isEmpty() && ballots.attempt() != null;
     }
 
@@ -147,7 +147,7 @@ public record PaxosCommitCoordinator(
                                 origin.deadline(),
                                 m.token(),
                                 m.calls(),
-                                place.ownFirst()))
+                                place.acceptorsWithOwnFirst()))
                         .toList();
             case COMMITTING ->
                 members.stream()
@@ -175,10 +175,10 @@ public record PaxosCommitCoordinator(
     public List<ReplicaRequest> asked() {
         Attempt attempt = ballots.attempt();
         if (phase == Phase.DECIDING && attempt != null) {
-            return List.copyOf(attempt.asked(id(), place.acceptors(), place.self()));
+            return List.copyOf(attempt.pendingRequests(id(), place.acceptors(), place.self()));
         }
         return phase == Phase.PREPARING && origin.term() == id().birthTerm()
-                ? ballots.relayed(id(), place.acceptors(), members)
+                ? ballots.relayRequests(id(), place.acceptors(), members)
                 : List.of();
     }
 }

@@ -35,7 +35,7 @@ final class PaxosTransition {
 
     private final PaxosCommitCoordinator before;
     private final long now;
-    private final List<LogRecord.OfTransaction> append = new ArrayList<>();
+    private final List<LogRecord.OfTransaction> recordsToAppend = new ArrayList<>();
     private Phase phase;
     private List<Member> members;
     private Ballots ballots;
@@ -61,24 +61,24 @@ final class PaxosTransition {
 
     Step on(CoordinatorEvent event) {
         switch (event) {
-            case CoordinatorEvent.Enlisted e -> takePart(Participation.enlist(before, e.member()));
+            case CoordinatorEvent.Enlisted e -> applyParticipation(Participation.enlist(before, e.member()));
             case CoordinatorEvent.CommitRequested e -> requestCommit(e.branches());
             case CoordinatorEvent.AbortRequested e -> requestAbort(e);
-            case CoordinatorEvent.Replied e -> reply(e.sent(), e.reply());
-            case CoordinatorEvent.TimerFired e -> timer(e);
+            case CoordinatorEvent.Replied e -> onReply(e.sent(), e.reply());
+            case CoordinatorEvent.TimerFired e -> onTimer(e);
             case CoordinatorEvent.Consulted e -> {
                 if (e.asked() instanceof AcceptorCall call && e.answer() instanceof AcceptorReply reply) {
-                    consulted(call, reply);
+                    onAcceptorReply(call, reply);
                 }
             }
-            case CoordinatorEvent.Applied e -> applied(e.record(), e.fact(), e.standing());
-            case CoordinatorEvent.Looked e -> looked(e.standing());
-            case CoordinatorEvent.Resolved e -> confirm(Confirmation.ofOperator(before, e, learned));
+            case CoordinatorEvent.Applied e -> onApplied(e.record(), e.fact(), e.standing());
+            case CoordinatorEvent.Looked e -> onStatusRead(e.standing());
+            case CoordinatorEvent.Resolved e -> applyConfirmation(Confirmation.ofOperator(before, e, learned));
         }
-        return step();
+        return buildStep();
     }
 
-    private Step step() {
+    private Step buildStep() {
         PaxosCommitCoordinator next = new PaxosCommitCoordinator(
                 before.origin(),
                 before.place(),
@@ -90,31 +90,31 @@ final class PaxosTransition {
                 reason,
                 decidedAt,
                 progress);
-        return Step.between(before, next, append, refusal);
+        return Step.between(before, next, recordsToAppend, refusal);
     }
 
     // Vote collection.
 
     private void requestCommit(@Nullable List<CommitMember> branches) {
-        if (before.isUnknown()) {
+        if (before.isRecoveringMembers()) {
             refusal = RequestRefusal.ADOPTING;
             return;
         }
-        boolean other = branches != null && !CommitMember.nameAll(branches, members);
+        boolean mismatch = branches != null && !CommitMember.nameAll(branches, members);
         switch (phase) {
             case ACTIVE -> freeze(branches);
             case PREPARING -> {
-                if (other) {
+                if (mismatch) {
                     abort(AbortReason.of(AbortReason.Code.BRANCH_MISMATCH));
                 }
             }
-            case DECIDING, COMMITTING, COMMITTED -> refusal = other ? RequestRefusal.BRANCH_MISMATCH : null;
+            case DECIDING, COMMITTING, COMMITTED -> refusal = mismatch ? RequestRefusal.BRANCH_MISMATCH : null;
             default -> {}
         }
     }
 
     private void freeze(@Nullable List<CommitMember> branches) {
-        takePart(Participation.freeze(before, branches));
+        applyParticipation(Participation.freeze(before, branches));
         if (phase != Phase.ACTIVE || refusal != null) {
             return;
         }
@@ -127,25 +127,25 @@ final class PaxosTransition {
         }
     }
 
-    private void takePart(Participation asked) {
-        members = asked.members();
-        refusal = asked.refusal();
-        if (asked.obstacle() != null) {
-            abort(asked.obstacle());
+    private void applyParticipation(Participation participation) {
+        members = participation.members();
+        refusal = participation.refusal();
+        if (participation.obstacle() != null) {
+            abort(participation.obstacle());
         }
     }
 
-    private void requestAbort(CoordinatorEvent.AbortRequested asked) {
+    private void requestAbort(CoordinatorEvent.AbortRequested request) {
         if (phase == Phase.ACTIVE || phase == Phase.PREPARING) {
             // Once PREPARE has been sent, the member list must stay the same as the one that the acceptors know.
-            members = phase == Phase.ACTIVE ? CommitMember.united(members, asked.branches()) : members;
-            abort(asked.reason());
+            members = phase == Phase.ACTIVE ? CommitMember.united(members, request.branches()) : members;
+            abort(request.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
             refusal = RequestRefusal.ALREADY_COMMITTED;
         }
     }
 
-    private void timer(CoordinatorEvent.TimerFired fired) {
+    private void onTimer(CoordinatorEvent.TimerFired fired) {
         switch (phase) {
             case ACTIVE -> abort(AbortReason.of(AbortReason.Code.TIMEOUT));
             case PREPARING -> abort(fired.reason(members));
@@ -154,19 +154,19 @@ final class PaxosTransition {
         }
     }
 
-    private void reply(Message sent, Reply reply) {
+    private void onReply(Message sent, Reply reply) {
         if (before.member(reply.branch()).isEmpty()
                 || sent.term() != before.origin().term()) {
             return;
         }
         if (reply instanceof Reply.Voted voted) {
-            vote(voted);
+            onVote(voted);
         } else {
-            confirm(Confirmation.ofReply(before, sent, reply, learned));
+            applyConfirmation(Confirmation.ofReply(before, sent, reply, learned));
         }
     }
 
-    private void vote(Reply.Voted voted) {
+    private void onVote(Reply.Voted voted) {
         List<Member> counted = Participation.voted(before, voted);
         if (counted.equals(members)) {
             return;
@@ -175,15 +175,15 @@ final class PaxosTransition {
         if (voted.vote() == Vote.NO) {
             abort(AbortReason.ofBranch(AbortReason.Code.VOTE_NO, voted.branch(), voted.reason()));
         } else if (voted.direct()) {
-            ballots = ballots.sentDirectly(voted.branch());
+            ballots = ballots.withDirectVote(voted.branch());
         }
     }
 
     /**
      * Aborts in memory if PREPARE has not been sent. Otherwise starts a ballot, as only the acceptors can decide (Q8).
      */
-    private void abort(AbortReason why) {
-        reason = why;
+    private void abort(AbortReason cause) {
+        reason = cause;
         if (phase == Phase.PREPARING) {
             propose(1);
         } else {
@@ -197,25 +197,25 @@ final class PaxosTransition {
     /** Starts a ballot in the given round or a later one. The ballot may discover that commit was already chosen. */
     private void propose(long round) {
         phase = Phase.DECIDING;
-        ballots = ballots.with(new Attempt.TakingRound(round));
+        ballots = ballots.with(new Attempt.ReservingRound(round));
     }
 
-    private void consulted(AcceptorCall call, AcceptorReply reply) {
+    private void onAcceptorReply(AcceptorCall call, AcceptorReply reply) {
         if (phase != Phase.PREPARING && phase != Phase.DECIDING) {
             return;
         }
         if (reply instanceof AcceptorReply.Rejected rejected) {
-            rejected(rejected);
+            onRejected(rejected);
         } else if (reply instanceof AcceptorReply.Refused refused && phase == Phase.PREPARING) {
             // Another proposer is running a ballot. Run a higher one to determine the outcome.
             propose(refused.promised().roundAbove(before.place().acceptors()));
         } else {
-            ballots = ballots.after(before.place(), call, reply);
+            ballots = ballots.onReply(before.place(), call, reply);
             decideIfChosen();
         }
     }
 
-    private void rejected(AcceptorReply.Rejected rejected) {
+    private void onRejected(AcceptorReply.Rejected rejected) {
         switch (rejected.reason()) {
             // If this leader began the transaction, only another leader can have finished and forgotten it.
             case FORGOTTEN -> end(before.origin().term() == before.id().birthTerm() ? Phase.DEPOSED : Phase.EXPIRED);
@@ -233,11 +233,11 @@ final class PaxosTransition {
             return;
         }
         if (outcome == Outcome.COMMITTED) {
-            members = ballots.registeredOf(members);
+            members = ballots.registeredMembers(members);
             reason = null;
             phase = Phase.COMMITTING;
         } else {
-            members = members.isEmpty() ? ballots.registeredOf(members) : members;
+            members = members.isEmpty() ? ballots.registeredMembers(members) : members;
             reason = reason == null ? AbortReason.of(AbortReason.Code.COORDINATOR_LOST) : reason;
             phase = Phase.ABORTING;
         }
@@ -247,13 +247,13 @@ final class PaxosTransition {
 
     private void learn(Outcome outcome) {
         decidedAt = now;
-        append.add(new LogRecord.Learned(
+        recordsToAppend.add(new LogRecord.Learned(
                 before.id(), outcome == Outcome.COMMITTED ? members : List.of(), outcome, decidedAt));
     }
 
     // Results from the log.
 
-    private void applied(LogRecord.OfTransaction record, ApplyResult result, @Nullable OpenTransaction standing) {
+    private void onApplied(LogRecord.OfTransaction record, ApplyResult result, @Nullable OpenTransaction current) {
         progress = progress.after(record);
         switch (result) {
             case Known known -> {
@@ -262,7 +262,7 @@ final class PaxosTransition {
                         if (record instanceof LogRecord.Acknowledged) {
                             settled |= phase == Phase.COMMITTED && progress.isAllIn(record);
                         } else {
-                            learned(known, standing);
+                            onLearned(known, current);
                         }
                     }
                     case APPLIED -> {
@@ -281,27 +281,28 @@ final class PaxosTransition {
         }
     }
 
-    private void learned(ApplyResult known, @Nullable OpenTransaction standing) {
+    private void onLearned(ApplyResult known, @Nullable OpenTransaction current) {
         if (learned) {
             return;
         }
         learned = true;
         boolean committed = known == Known.COMMITTED;
-        if (committed && standing != null && standing.members() != null) {
-            members = standing.members();
+        if (committed && current != null && current.members() != null) {
+            members = current.members();
         }
         if (phase == Phase.DECIDING || phase == Phase.PREPARING) {
             phase = committed ? Phase.COMMITTING : Phase.ABORTING;
         }
         for (HeuristicOutcome heuristic : progress.heuristics()
                 .subList(progress.heuristicsLogged(), progress.heuristics().size())) {
-            append.add(new LogRecord.HeuristicReported(before.id(), heuristic.participant(), heuristic.kind()));
+            recordsToAppend.add(
+                    new LogRecord.HeuristicReported(before.id(), heuristic.participant(), heuristic.kind()));
         }
         endWhenAllAcknowledged();
     }
 
-    private void looked(TransactionStatus standing) {
-        switch (standing) {
+    private void onStatusRead(TransactionStatus status) {
+        switch (status) {
             case TransactionStatus.Finished finished ->
                 end(finished.outcome() == Outcome.COMMITTED ? Phase.COMMITTED : Phase.ABORTED);
             case TransactionStatus.Expired expired -> {
@@ -311,7 +312,7 @@ final class PaxosTransition {
             }
             case TransactionStatus.Open open -> {
                 if (open.transaction().isTerminal()) {
-                    learned(open.transaction().standing(), open.transaction());
+                    onLearned(open.transaction().standing(), open.transaction());
                 }
             }
             case TransactionStatus.Absent absent -> {}
@@ -320,12 +321,13 @@ final class PaxosTransition {
 
     // Acknowledgements after the decision.
 
-    private void confirm(Confirmation told) {
-        boolean news = !told.progress().equals(progress) || !told.append().isEmpty();
-        refusal = told.refusal();
-        progress = told.progress();
-        append.addAll(told.append());
-        if (news) {
+    private void applyConfirmation(Confirmation confirmation) {
+        boolean changed = !confirmation.progress().equals(progress)
+                || !confirmation.append().isEmpty();
+        refusal = confirmation.refusal();
+        progress = confirmation.progress();
+        recordsToAppend.addAll(confirmation.append());
+        if (changed) {
             endWhenAllAcknowledged();
         }
     }
@@ -343,7 +345,7 @@ final class PaxosTransition {
             if (members.isEmpty()) {
                 settled = true;
             } else {
-                append.add(new LogRecord.Acknowledged(before.id(), progress.acknowledged()));
+                recordsToAppend.add(new LogRecord.Acknowledged(before.id(), progress.acknowledged()));
             }
         } else if (all && phase == Phase.ABORTING && (learned || wasNeverPrepared())) {
             end(Phase.ABORTED);
@@ -358,8 +360,8 @@ final class PaxosTransition {
         return ballots.tally().outcome() == null;
     }
 
-    private void end(Phase last) {
-        phase = last;
+    private void end(Phase finalPhase) {
+        phase = finalPhase;
         settled = true;
     }
 }

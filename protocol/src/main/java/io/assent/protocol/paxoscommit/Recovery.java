@@ -34,9 +34,9 @@ public final class Recovery {
         }
         SortedMap<AcceptorId, AcceptorReply.Phase1b> counted = new TreeMap<>(promises);
         counted.keySet().removeIf(id -> !acceptors.contains(id));
-        TransactionId id = sameBallot(counted).transaction();
-        RegistrarValue registrar =
-                highest(id, "the registrar", counted.values().stream().map(AcceptorReply.Phase1b::registrar));
+        TransactionId id = requireSameBallot(counted).transaction();
+        RegistrarValue registrar = highestAcceptedValue(
+                id, "the registrar", counted.values().stream().map(AcceptorReply.Phase1b::registrar));
         return switch (registrar) {
             case null -> Proposal.ABORT;
             case RegistrarValue.Aborted ignored -> Proposal.ABORT;
@@ -44,7 +44,7 @@ public final class Recovery {
                 SortedMap<String, BranchValue> values = new TreeMap<>();
                 for (RegistrarValue.Address address : registered.participants()) {
                     String participant = address.participant();
-                    BranchValue value = highest(
+                    BranchValue value = highestAcceptedValue(
                             id,
                             participant,
                             counted.values().stream()
@@ -57,7 +57,7 @@ public final class Recovery {
     }
 
     /** Checks that all promises are for the same transaction and ballot, and returns one of them. */
-    private static AcceptorReply.Phase1b sameBallot(SortedMap<AcceptorId, AcceptorReply.Phase1b> promises) {
+    private static AcceptorReply.Phase1b requireSameBallot(SortedMap<AcceptorId, AcceptorReply.Phase1b> promises) {
         AcceptorReply.Phase1b first = promises.values().iterator().next();
         promises.forEach((from, promise) -> {
             if (!promise.ballot().equals(first.ballot())
@@ -70,7 +70,7 @@ public final class Recovery {
     }
 
     /** Returns the value accepted in the highest ballot, or null if no value was accepted. */
-    private static <V> @Nullable V highest(
+    private static <V> @Nullable V highestAcceptedValue(
             TransactionId id, String instance, Stream<? extends @Nullable Acceptance<V>> acceptances) {
         Acceptance<V> highest = null;
         for (Acceptance<V> acceptance : acceptances.filter(Objects::nonNull).toList()) {

@@ -22,27 +22,27 @@ public final class Tally {
     private static final String REGISTRAR = "";
 
     private final AcceptorList acceptors;
-    private final SortedMap<Claim, Support> supports;
+    private final SortedMap<InstanceBallot, AcceptedValue> acceptedValues;
 
-    private Tally(AcceptorList acceptors, SortedMap<Claim, Support> supports) {
+    private Tally(AcceptorList acceptors, SortedMap<InstanceBallot, AcceptedValue> acceptedValues) {
         this.acceptors = acceptors;
-        this.supports = supports;
+        this.acceptedValues = acceptedValues;
     }
 
     /** A Paxos instance and a ballot, which together can have only one value. */
-    private record Claim(String instance, Ballot ballot) implements Comparable<Claim> {
+    private record InstanceBallot(String instance, Ballot ballot) implements Comparable<InstanceBallot> {
 
-        private static final Comparator<Claim> ORDER =
-                Comparator.comparing(Claim::instance).thenComparing(Claim::ballot);
+        private static final Comparator<InstanceBallot> ORDER =
+                Comparator.comparing(InstanceBallot::instance).thenComparing(InstanceBallot::ballot);
 
         @Override
-        public int compareTo(Claim other) {
+        public int compareTo(InstanceBallot other) {
             return ORDER.compare(this, other);
         }
     }
 
     /** A value and the acceptors that accepted it, as a bit set indexed by position in the acceptor list. */
-    private record Support(Object value, long by) {}
+    private record AcceptedValue(Object value, long acceptorBits) {}
 
     /** Creates an empty tally. */
     public static Tally of(AcceptorList acceptors) {
@@ -67,19 +67,20 @@ public final class Tally {
         if (index < 0) {
             return this;
         }
-        SortedMap<Claim, Support> next = new TreeMap<>(supports);
-        add(next, new Claim(REGISTRAR, ballot), registrar, index);
-        branches.forEach((participant, value) -> add(next, new Claim(participant, ballot), value, index));
+        SortedMap<InstanceBallot, AcceptedValue> next = new TreeMap<>(acceptedValues);
+        add(next, new InstanceBallot(REGISTRAR, ballot), registrar, index);
+        branches.forEach((participant, value) -> add(next, new InstanceBallot(participant, ballot), value, index));
         return new Tally(acceptors, next);
     }
 
-    private static void add(SortedMap<Claim, Support> supports, Claim claim, Object value, int index) {
-        Support standing = supports.getOrDefault(claim, new Support(value, 0));
-        if (!standing.value().equals(value)) {
-            throw new IllegalStateException("Two values were accepted in " + claim + ": " + standing.value() + " and "
+    private static void add(
+            SortedMap<InstanceBallot, AcceptedValue> acceptedValues, InstanceBallot key, Object value, int index) {
+        AcceptedValue existing = acceptedValues.getOrDefault(key, new AcceptedValue(value, 0));
+        if (!existing.value().equals(value)) {
+            throw new IllegalStateException("Two values were accepted in " + key + ": " + existing.value() + " and "
                     + value + "; agreement has been violated");
         }
-        supports.put(claim, new Support(value, standing.by() | 1L << index));
+        acceptedValues.put(key, new AcceptedValue(value, existing.acceptorBits() | 1L << index));
     }
 
     /**
@@ -89,7 +90,7 @@ public final class Tally {
      *     (Q3)
      */
     public @Nullable Outcome outcome() {
-        boolean aborted = supports.entrySet().stream()
+        boolean aborted = acceptedValues.entrySet().stream()
                 .anyMatch(entry ->
                         isChosen(entry.getValue()) && isAbort(entry.getValue().value()));
         Registered registered = registered();
@@ -97,7 +98,7 @@ public final class Tally {
                 && registered.participants().stream()
                         .allMatch(address -> isChosen(address.participant(), BranchValue.PREPARED));
         if (aborted && committed) {
-            throw new IllegalStateException("Both COMMITTED and ABORTED were chosen: " + supports);
+            throw new IllegalStateException("Both COMMITTED and ABORTED were chosen: " + acceptedValues);
         }
         if (committed) {
             return Outcome.COMMITTED;
@@ -109,7 +110,7 @@ public final class Tally {
      * Returns the chosen participant list (J), or null if none is chosen yet or the registrar's instance chose ABORTED.
      */
     public @Nullable Registered registered() {
-        return supports.entrySet().stream()
+        return acceptedValues.entrySet().stream()
                 .filter(entry -> entry.getKey().instance().equals(REGISTRAR) && isChosen(entry.getValue()))
                 .map(entry -> entry.getValue().value())
                 .filter(Registered.class::isInstance)
@@ -119,14 +120,14 @@ public final class Tally {
     }
 
     private boolean isChosen(String instance, Object value) {
-        return supports.entrySet().stream()
+        return acceptedValues.entrySet().stream()
                 .anyMatch(entry -> entry.getKey().instance().equals(instance)
                         && isChosen(entry.getValue())
                         && entry.getValue().value().equals(value));
     }
 
-    private boolean isChosen(Support support) {
-        return Long.bitCount(support.by()) >= acceptors.majority();
+    private boolean isChosen(AcceptedValue accepted) {
+        return Long.bitCount(accepted.acceptorBits()) >= acceptors.majority();
     }
 
     private static boolean isAbort(Object value) {

@@ -13,12 +13,12 @@ import io.assent.protocol.TransactionId;
 public record EarlierIncarnation(LogRecord.Founded founded, long lastTerm) {
 
     /** Returns whether the id belongs to this incarnation. The caller must check the group. */
-    boolean named(TransactionId id) {
+    boolean matches(TransactionId id) {
         return id.incarnation() == founded.incarnation();
     }
 
     /** Returns whether the backup may contain a record of the transaction. */
-    boolean mayHold(TransactionId id) {
-        return named(id) && id.birthTerm() <= lastTerm;
+    boolean mayContain(TransactionId id) {
+        return matches(id) && id.birthTerm() <= lastTerm;
     }
 }

@@ -46,7 +46,7 @@ final class FinishedTransactions {
     /** The number and reference count of an interned member list. */
     private static final class Interned {
         private final int number;
-        private long uses;
+        private long referenceCount;
 
         Interned(int number) {
             this.number = number;
@@ -164,7 +164,7 @@ final class FinishedTransactions {
         setSize(size - 1);
         List<MemberVote> members = memberLists.get(cell >>> 2);
         Interned list = members == null ? null : interned.get(members);
-        if (list != null && --list.uses == 0) {
+        if (list != null && --list.referenceCount == 0) {
             interned.remove(members);
             memberLists.remove(list.number);
         }
@@ -183,7 +183,7 @@ final class FinishedTransactions {
             interned.put(copy, list);
             memberLists.put(list.number, copy);
         }
-        list.uses++;
+        list.referenceCount++;
         return list.number;
     }
 

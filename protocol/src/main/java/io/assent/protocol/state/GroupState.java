@@ -118,8 +118,8 @@ public class GroupState {
 
     /** Returns the key of the current incarnation, or null if the group has not been initialized. */
     public @Nullable IncarnationKey incarnationKey() {
-        LogRecord.Founded standing = founded;
-        return standing == null ? null : standing.key();
+        LogRecord.Founded current = founded;
+        return current == null ? null : current.key();
     }
 
     /** Returns the earlier incarnations that were restored from backups, oldest first. */
@@ -133,7 +133,7 @@ public class GroupState {
             return incarnationKey();
         }
         return earlier.stream()
-                .filter(before -> id.group() == group && before.named(id))
+                .filter(before -> id.group() == group && before.matches(id))
                 .map(before -> before.founded().key())
                 .findFirst()
                 .orElse(null);
@@ -141,8 +141,8 @@ public class GroupState {
 
     /** Returns whether the id belongs to this group and to its current incarnation. */
     public boolean isOfThisIncarnation(TransactionId id) {
-        LogRecord.Founded standing = founded;
-        return standing != null && id.group() == group && id.incarnation() == standing.incarnation();
+        LogRecord.Founded current = founded;
+        return current != null && id.group() == group && id.incarnation() == current.incarnation();
     }
 
     /** Returns the status of a transaction on this replica. Can be called from any thread and requires no leader. */
@@ -153,22 +153,22 @@ public class GroupState {
             // The incarnation is not known yet, and a term proves nothing without it. Report term 0.
             return new TransactionStatus.Absent(0, false);
         }
-        boolean present = isOfThisIncarnation(id);
-        if (!present && !mayBeFromBackup(id)) {
+        boolean currentIncarnation = isOfThisIncarnation(id);
+        if (!currentIncarnation && !mayBeFromBackup(id)) {
             return new TransactionStatus.Expired();
         }
-        TransactionStatus standing = lookUp(id, term);
+        TransactionStatus status = lookUp(id, term);
         // A new incarnation clears the previous state, so a concurrent lookup may have missed the transaction. Read the
         // incarnation again after the lookup.
         VarHandle.acquireFence();
         // A transaction that is missing from a backup may have committed after the backup was taken (D4), so its
         // absence proves nothing, whatever the term.
-        boolean proven = present || !(standing instanceof TransactionStatus.Absent);
-        return proven && before.equals(founded) ? standing : new TransactionStatus.Expired();
+        boolean proven = currentIncarnation || !(status instanceof TransactionStatus.Absent);
+        return proven && before.equals(founded) ? status : new TransactionStatus.Expired();
     }
 
     private boolean mayBeFromBackup(TransactionId id) {
-        return id.group() == group && earlier.stream().anyMatch(before -> before.mayHold(id));
+        return id.group() == group && earlier.stream().anyMatch(before -> before.mayContain(id));
     }
 
     /**
@@ -187,11 +187,11 @@ public class GroupState {
         if (outcome != null) {
             return outcome;
         }
-        boolean listed = !id.protocol().asksAcceptors() || acceptors.of(id.birthTerm()) != null;
+        boolean mayHaveBegun = !id.protocol().asksAcceptors() || acceptors.of(id.birthTerm()) != null;
         VarHandle.acquireFence();
         return horizon.covers(id)
                 ? new TransactionStatus.Expired()
-                : new TransactionStatus.Absent(term, !listed && term > id.birthTerm());
+                : new TransactionStatus.Absent(term, !mayHaveBegun && term > id.birthTerm());
     }
 
     /** Advances the last applied term. Call it directly for an entry that contains no records. */
@@ -211,12 +211,12 @@ public class GroupState {
      * @return the result for each record, in the same order
      */
     public List<ApplyResult> apply(List<LogRecord> records, long author, long entryTerm) {
-        List<ApplyResult> facts = new ArrayList<>(records.size());
+        List<ApplyResult> results = new ArrayList<>(records.size());
         for (LogRecord record : records) {
-            facts.add(author == entryTerm ? apply(record, entryTerm) : new ApplyResult.OwnedBy(entryTerm));
+            results.add(author == entryTerm ? apply(record, entryTerm) : new ApplyResult.OwnedBy(entryTerm));
         }
         advance(entryTerm);
-        return facts;
+        return results;
     }
 
     /**
@@ -227,7 +227,7 @@ public class GroupState {
      */
     public ApplyResult apply(LogRecord record, long entryTerm) {
         ApplyResult result = switch (record) {
-            case LogRecord.Founded r -> found(r);
+            case LogRecord.Founded r -> startIncarnation(r);
             case LogRecord.Forgotten r -> forget(r);
             case LogRecord.Acceptors r -> {
                 acceptors.put(entryTerm, r.acceptors());
@@ -243,9 +243,9 @@ public class GroupState {
         return result;
     }
 
-    private ApplyResult found(LogRecord.Founded record) {
-        LogRecord.Founded standing = founded;
-        if ((standing == null ? 0 : standing.incarnation()) != record.replaces()) {
+    private ApplyResult startIncarnation(LogRecord.Founded record) {
+        LogRecord.Founded current = founded;
+        if ((current == null ? 0 : current.incarnation()) != record.replaces()) {
             return Known.EXPIRED;
         }
         founded = record;
@@ -270,14 +270,14 @@ public class GroupState {
      *     it
      */
     public void foundAnew(LogRecord.Founded next) {
-        LogRecord.Founded standing = founded;
-        if (standing == null
-                || next.replaces() != standing.incarnation()
-                || Long.compareUnsigned(next.incarnation(), standing.incarnation()) <= 0) {
+        LogRecord.Founded current = founded;
+        if (current == null
+                || next.replaces() != current.incarnation()
+                || Long.compareUnsigned(next.incarnation(), current.incarnation()) <= 0) {
             throw new IllegalArgumentException(
                     "The new incarnation must replace the incarnation of the backup and sort after it");
         }
-        earlier = Stream.concat(earlier.stream(), Stream.of(new EarlierIncarnation(standing, lastTerm)))
+        earlier = Stream.concat(earlier.stream(), Stream.of(new EarlierIncarnation(current, lastTerm)))
                 .toList();
         transactions.dropUndecided();
         acceptors.clear();
@@ -286,7 +286,7 @@ public class GroupState {
 
     private ApplyResult applyToTransaction(LogRecord.OfTransaction record, long entryTerm) {
         TransactionId id = record.transaction();
-        boolean known = isOfThisIncarnation(id) || mayBeFromBackup(id) && transactions.holds(id);
+        boolean known = isOfThisIncarnation(id) || mayBeFromBackup(id) && transactions.contains(id);
         if (!known || horizon.covers(id)) {
             return Known.EXPIRED;
         }

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class GroupStateCodec {
 
     /** The original format, which does not list the replicas that have stored data. */
-    private static final int WITHOUT_HOLDERS = 1;
+    private static final int FORMAT_WITHOUT_HOLDERS = 1;
 
     /** The format written for a group that was never restored from a backup, so that older versions can read it. */
-    private static final int WITHOUT_EARLIER = 2;
+    private static final int FORMAT_WITHOUT_EARLIER_INCARNATIONS = 2;
 
     /** The latest format, which adds the earlier incarnations. */
-    private static final int FORMAT = 3;
+    private static final int LATEST_FORMAT = 3;
 
     private GroupStateCodec() {}
 
@@ -43,7 +43,7 @@ public final class GroupStateCodec {
      */
     public static void write(GroupState state, DataOutput out) throws IOException {
         List<EarlierIncarnation> earlier = state.earlier();
-        out.writeByte(earlier.isEmpty() ? WITHOUT_EARLIER : FORMAT);
+        out.writeByte(earlier.isEmpty() ? FORMAT_WITHOUT_EARLIER_INCARNATIONS : LATEST_FORMAT);
         out.writeShort(state.group());
         LogRecord.Founded founded = state.founded();
         out.writeBoolean(founded != null);
@@ -77,10 +77,10 @@ public final class GroupStateCodec {
      */
     public static GroupState read(DataInput in) throws IOException {
         int format = in.readUnsignedByte();
-        if (format < WITHOUT_HOLDERS || format > FORMAT) {
+        if (format < FORMAT_WITHOUT_HOLDERS || format > LATEST_FORMAT) {
             throw new IllegalArgumentException(
-                    "The snapshot has format " + format + ", but this version reads only formats " + WITHOUT_HOLDERS
-                            + " to " + FORMAT + ": run a newer version");
+                    "The snapshot has format " + format + ", but this version reads only formats "
+                            + FORMAT_WITHOUT_HOLDERS + " to " + LATEST_FORMAT + ": run a newer version");
         }
         GroupState state = new GroupState(in.readUnsignedShort());
         LogRecord.Founded founded = null;
@@ -98,8 +98,9 @@ public final class GroupStateCodec {
             acceptors.put(in.readLong(), LogRecordCodec.readAcceptors(in));
         }
         readFinished(in, state.finished());
-        List<String> holders = format == WITHOUT_HOLDERS ? List.of() : RecordFields.readAll(in, DataInput::readUTF);
-        List<EarlierIncarnation> earlier = format < FORMAT
+        List<String> holders =
+                format == FORMAT_WITHOUT_HOLDERS ? List.of() : RecordFields.readAll(in, DataInput::readUTF);
+        List<EarlierIncarnation> earlier = format < LATEST_FORMAT
                 ? List.of()
                 : RecordFields.readAll(in, from -> new EarlierIncarnation(readFounded(from), from.readLong()));
         state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, keys, acceptors, holders));

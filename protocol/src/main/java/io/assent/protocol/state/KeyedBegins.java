@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyedBegins {
 
     private final ConcurrentNavigableMap<String, KeyedBegin> begins = new ConcurrentSkipListMap<>();
-    private final NavigableMap<TransactionId, String> keyOf = new TreeMap<>();
+    private final NavigableMap<TransactionId, String> keysByTransaction = new TreeMap<>();
 
     /** Returns the transaction that holds the key, or null if the key is unused. */
     @Nullable
@@ -32,7 +32,7 @@ final class KeyedBegins {
 
     /** Returns the reason why the transaction cannot take the key, or null if it can or already holds it. */
     @Nullable
-    ApplyResult refusal(String key, KeyedBegin begin, LogRecord.@Nullable Founded founded) {
+    ApplyResult checkKey(String key, KeyedBegin begin, LogRecord.@Nullable Founded founded) {
         KeyedBegin holder = begins.get(key);
         if (holder != null) {
             boolean same = holder.transaction().equals(begin.transaction());
@@ -48,18 +48,18 @@ final class KeyedBegins {
 
     void put(String key, KeyedBegin begin) {
         begins.put(key, begin);
-        keyOf.put(begin.transaction(), key);
+        keysByTransaction.put(begin.transaction(), key);
     }
 
     /** Removes the keys of transactions at or below the horizon. */
     void forget(Horizon horizon) {
-        while (!keyOf.isEmpty() && horizon.covers(keyOf.firstKey())) {
-            begins.remove(keyOf.pollFirstEntry().getValue());
+        while (!keysByTransaction.isEmpty() && horizon.covers(keysByTransaction.firstKey())) {
+            begins.remove(keysByTransaction.pollFirstEntry().getValue());
         }
     }
 
     void clear() {
         begins.clear();
-        keyOf.clear();
+        keysByTransaction.clear();
     }
 }

@@ -71,40 +71,40 @@ public final class LogRecordCodec {
             case LogRecord.Founded r -> writeFounded(out, r);
             case LogRecord.Enrolled r -> writeEnrolled(out, r);
             case LogRecord.Decided r -> {
-                start(out, 3, r);
+                writeHeader(out, 3, r);
                 writeMembers(out, r.members());
                 out.writeLong(r.decidedAt());
             }
-            case LogRecord.Aborted r -> start(out, 4, r);
-            case LogRecord.Adopted r -> start(out, 5, r);
+            case LogRecord.Aborted r -> writeHeader(out, 4, r);
+            case LogRecord.Adopted r -> writeHeader(out, 5, r);
             case LogRecord.OnePhase r -> {
-                start(out, 6, r);
+                writeHeader(out, 6, r);
                 writeMember(out, r.member());
                 out.writeLong(r.createdAt());
                 out.writeLong(r.deadline());
             }
             case LogRecord.OnePhaseResult r -> {
-                start(out, 7, r);
+                writeHeader(out, 7, r);
                 out.writeByte(r.outcome().code());
                 out.writeLong(r.decidedAt());
             }
             case LogRecord.Learned r -> {
-                start(out, 12, r);
+                writeHeader(out, 12, r);
                 writeMembers(out, r.members());
                 out.writeByte(r.outcome().code());
                 out.writeLong(r.decidedAt());
             }
             case LogRecord.Acknowledged r -> {
-                start(out, 8, r);
+                writeHeader(out, 8, r);
                 RecordFields.writeAll(out, r.participants(), DataOutput::writeUTF);
             }
             case LogRecord.HeuristicReported r -> {
-                start(out, 9, r);
+                writeHeader(out, 9, r);
                 out.writeUTF(r.participant());
                 out.writeByte(r.kind().code());
             }
             case LogRecord.HeuristicResolved r -> {
-                start(out, 10, r);
+                writeHeader(out, 10, r);
                 out.writeUTF(r.participant());
                 out.writeUTF(r.operator());
             }
@@ -124,7 +124,7 @@ public final class LogRecordCodec {
         }
     }
 
-    private static void start(DataOutput out, int kind, LogRecord.OfTransaction record) throws IOException {
+    private static void writeHeader(DataOutput out, int kind, LogRecord.OfTransaction record) throws IOException {
         out.writeByte(kind);
         RecordFields.writeId(out, record.transaction());
     }
@@ -180,7 +180,7 @@ public final class LogRecordCodec {
     }
 
     private static void writeEnrolled(DataOutput out, LogRecord.Enrolled record) throws IOException {
-        start(out, 2, record);
+        writeHeader(out, 2, record);
         writeNullableMembers(out, record.members());
         out.writeLong(record.createdAt());
         out.writeLong(record.deadline());

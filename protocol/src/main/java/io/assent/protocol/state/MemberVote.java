@@ -20,7 +20,7 @@ public record MemberVote(String participant, Vote vote) {
     }
 
     /** Returns whether the participant is among the members and voted YES. */
-    static boolean committed(List<MemberVote> members, String participant) {
+    static boolean hasVotedYes(List<MemberVote> members, String participant) {
         return members.stream().anyMatch(m -> m.participant().equals(participant) && m.vote() == Vote.YES);
     }
 }

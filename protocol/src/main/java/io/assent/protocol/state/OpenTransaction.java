@@ -76,7 +76,7 @@ public record OpenTransaction(
      *
      * @param owner the term of the leader that wrote the record
      */
-    static OpenTransaction begun(TransactionId id, long owner, long createdAt, long deadline) {
+    static OpenTransaction begin(TransactionId id, long owner, long createdAt, long deadline) {
         return new OpenTransaction(id, Phase.ENROLLED, owner, null, createdAt, deadline, 0, List.of(), List.of());
     }
 
@@ -86,15 +86,15 @@ public record OpenTransaction(
      *
      * @param owner the term of the leader that wrote the record
      */
-    static OpenTransaction reopened(TransactionId id, long owner, TransactionStatus.@Nullable Finished outcome) {
-        OpenTransaction fresh = begun(id, owner, 0, 0);
+    static OpenTransaction reopen(TransactionId id, long owner, TransactionStatus.@Nullable Finished outcome) {
+        OpenTransaction initial = begin(id, owner, 0, 0);
         if (outcome == null || outcome.outcome() == Outcome.ABORTED) {
-            return fresh.withPhase(Phase.ABORTED, null, 0);
+            return initial.withPhase(Phase.ABORTED, null, 0);
         }
         List<Member> members = outcome.members().stream()
                 .map(m -> Member.of(m.participant(), "").withVote(m.vote()))
                 .toList();
-        return fresh.withPhase(Phase.COMMITTED, members, 0)
+        return initial.withPhase(Phase.COMMITTED, members, 0)
                 .withAcknowledged(members.stream().map(Member::participant).toList());
     }
 

@@ -72,7 +72,7 @@ public final class OutcomeReader {
          */
         public Status forBranch(String participant) {
             return switch (status) {
-                case COMMITTED -> MemberVote.committed(members, participant) ? Status.COMMITTED : Status.ABORTED;
+                case COMMITTED -> MemberVote.hasVotedYes(members, participant) ? Status.COMMITTED : Status.ABORTED;
                 case NEVER_ISSUED -> Status.PENDING;
                 case ABORTED, PENDING, EXPIRED -> status;
             };

@@ -51,7 +51,7 @@ final class Transactions {
     }
 
     /** Returns whether the transaction is present, either open or finished. */
-    boolean holds(TransactionId id) {
+    boolean contains(TransactionId id) {
         return open.containsKey(id) || finished.get(id) != null;
     }
 
@@ -83,19 +83,19 @@ final class Transactions {
     ApplyResult apply(LogRecord.OfTransaction record, long entryTerm, LogRecord.@Nullable Founded founded) {
         TransactionId id = record.transaction();
         if (!record.concerns(id.protocol())) {
-            return standing(id, open.get(id), entryTerm);
+            return currentResult(id, open.get(id), entryTerm);
         }
         return switch (record) {
             case LogRecord.Learned r -> learn(r, entryTerm);
             case LogRecord.Enrolled r -> enroll(r, entryTerm, founded);
             case LogRecord.Decided r -> decide(r, entryTerm);
-            case LogRecord.OnePhase r -> onePhase(r, entryTerm);
+            case LogRecord.OnePhase r -> delegate(r, entryTerm);
             case LogRecord.Aborted r -> abort(id, entryTerm);
             case LogRecord.Adopted r -> adopt(id, entryTerm);
-            case LogRecord.OnePhaseResult r -> onePhaseResult(r, entryTerm);
+            case LogRecord.OnePhaseResult r -> recordOnePhaseResult(r, entryTerm);
             case LogRecord.Acknowledged r -> acknowledge(r, entryTerm);
             case LogRecord.HeuristicReported r ->
-                heuristic(id, new HeuristicOutcome(r.participant(), r.kind(), false), entryTerm);
+                recordHeuristic(id, new HeuristicOutcome(r.participant(), r.kind(), false), entryTerm);
             case LogRecord.HeuristicResolved r -> resolve(r, entryTerm);
         };
     }
@@ -109,14 +109,14 @@ final class Transactions {
     private ApplyResult learn(LogRecord.Learned record, long entryTerm) {
         TransactionId id = record.transaction();
         Known learned = record.outcome() == Outcome.COMMITTED ? Known.COMMITTED : Known.ABORTED;
-        OpenTransaction standing = open.get(id);
-        boolean terminal = standing != null ? standing.isTerminal() : finished.get(id) != null;
+        OpenTransaction current = open.get(id);
+        boolean terminal = current != null ? current.isTerminal() : finished.get(id) != null;
         if (!terminal) {
             Phase phase = learned == Known.COMMITTED ? Phase.COMMITTED : Phase.ABORTED;
-            settle(openOrNew(id, entryTerm).withPhase(phase, record.members(), record.decidedAt()));
+            storeDecided(openOrNew(id, entryTerm).withPhase(phase, record.members(), record.decidedAt()));
             return learned;
         }
-        ApplyResult result = standing(id, standing, entryTerm);
+        ApplyResult result = currentResult(id, current, entryTerm);
         if (result != learned) {
             throw new IllegalStateException("Conflicting outcomes for transaction " + id + ": the log contains "
                     + result + ", but a LEARNED record reports " + learned);
@@ -129,16 +129,16 @@ final class Transactions {
      * record may apply. Otherwise returns the transaction's current state.
      */
     private @Nullable ApplyResult fence(TransactionId id, long entryTerm) {
-        OpenTransaction standing = open.get(id);
-        boolean decided = standing == null ? finished.get(id) != null : standing.phase() != Phase.ENROLLED;
-        long owner = standing == null ? id.birthTerm() : standing.owner();
-        return !decided && entryTerm == owner ? null : standing(id, standing, entryTerm);
+        OpenTransaction current = open.get(id);
+        boolean decided = current == null ? finished.get(id) != null : current.phase() != Phase.ENROLLED;
+        long owner = current == null ? id.birthTerm() : current.owner();
+        return !decided && entryTerm == owner ? null : currentResult(id, current, entryTerm);
     }
 
     /** Returns the transaction's current state as the result for a record of the given term (G5). */
-    private ApplyResult standing(TransactionId id, @Nullable OpenTransaction standing, long entryTerm) {
-        if (standing != null) {
-            return standing.standing();
+    private ApplyResult currentResult(TransactionId id, @Nullable OpenTransaction current, long entryTerm) {
+        if (current != null) {
+            return current.standing();
         }
         TransactionStatus.Finished outcome = finished.get(id);
         if (outcome != null) {
@@ -151,14 +151,14 @@ final class Transactions {
         TransactionId id = record.transaction();
         ApplyResult fenced = fence(id, entryTerm);
         KeyedBegin begin = new KeyedBegin(id, record.digest() == null ? "" : record.digest());
-        ApplyResult refused = record.key() == null ? null : keys.refusal(record.key(), begin, founded);
-        if (refused != null && (fenced == null || fenced == Known.ABORTED)) {
+        ApplyResult keyConflict = record.key() == null ? null : keys.checkKey(record.key(), begin, founded);
+        if (keyConflict != null && (fenced == null || fenced == Known.ABORTED)) {
             if (fenced == null) {
                 // No client has seen this id. Store an abort: otherwise a duplicate of this record could open the
                 // transaction once the key is free, and no leader would be tracking it (L7, G3).
-                settle(openOrNew(id, entryTerm).withPhase(Phase.ABORTED, null, 0));
+                storeDecided(openOrNew(id, entryTerm).withPhase(Phase.ABORTED, null, 0));
             }
-            return refused;
+            return keyConflict;
         }
         if (fenced != null) {
             return fenced;
@@ -169,9 +169,9 @@ final class Transactions {
         if (id.protocol().asksAcceptors()) {
             return Known.APPLIED;
         }
-        OpenTransaction standing = openOrNew(id, entryTerm, record.createdAt(), record.deadline());
-        List<Member> members = standing.members() == null ? record.members() : standing.members();
-        open.put(id, standing.withPhase(Phase.ENROLLED, members, 0));
+        OpenTransaction current = openOrNew(id, entryTerm, record.createdAt(), record.deadline());
+        List<Member> members = current.members() == null ? record.members() : current.members();
+        open.put(id, current.withPhase(Phase.ENROLLED, members, 0));
         return Known.APPLIED;
     }
 
@@ -180,99 +180,99 @@ final class Transactions {
         if (fenced != null) {
             return fenced;
         }
-        OpenTransaction standing = openOrNew(record.transaction(), entryTerm);
-        settle(standing.withPhase(Phase.COMMITTED, record.members(), record.decidedAt()));
+        OpenTransaction current = openOrNew(record.transaction(), entryTerm);
+        storeDecided(current.withPhase(Phase.COMMITTED, record.members(), record.decidedAt()));
         return Known.COMMITTED;
     }
 
-    private ApplyResult onePhase(LogRecord.OnePhase record, long entryTerm) {
+    private ApplyResult delegate(LogRecord.OnePhase record, long entryTerm) {
         TransactionId id = record.transaction();
         ApplyResult fenced = fence(id, entryTerm);
         if (fenced != null) {
             return fenced;
         }
-        OpenTransaction standing = openOrNew(id, entryTerm, record.createdAt(), record.deadline());
-        open.put(id, standing.withPhase(Phase.ONE_PHASE, List.of(record.member()), 0));
+        OpenTransaction current = openOrNew(id, entryTerm, record.createdAt(), record.deadline());
+        open.put(id, current.withPhase(Phase.ONE_PHASE, List.of(record.member()), 0));
         return Known.ONE_PHASE;
     }
 
     private ApplyResult abort(TransactionId id, long entryTerm) {
-        OpenTransaction standing = open.get(id);
-        ApplyResult result = standing(id, standing, entryTerm);
-        boolean undecided = standing != null
-                ? standing.phase() == Phase.ENROLLED && entryTerm >= standing.owner()
+        OpenTransaction current = open.get(id);
+        ApplyResult result = currentResult(id, current, entryTerm);
+        boolean undecided = current != null
+                ? current.phase() == Phase.ENROLLED && entryTerm >= current.owner()
                 : result instanceof ApplyResult.OwnedBy && entryTerm == id.birthTerm();
         if (!undecided) {
             return result;
         }
-        settle(openOrNew(id, entryTerm).withPhase(Phase.ABORTED, null, 0));
+        storeDecided(openOrNew(id, entryTerm).withPhase(Phase.ABORTED, null, 0));
         return Known.ABORTED;
     }
 
     private ApplyResult adopt(TransactionId id, long entryTerm) {
-        OpenTransaction standing = open.get(id);
-        if (standing == null || standing.phase() != Phase.ENROLLED || entryTerm < standing.owner()) {
-            return standing(id, standing, entryTerm);
+        OpenTransaction current = open.get(id);
+        if (current == null || current.phase() != Phase.ENROLLED || entryTerm < current.owner()) {
+            return currentResult(id, current, entryTerm);
         }
-        open.put(id, standing.withOwner(entryTerm));
+        open.put(id, current.withOwner(entryTerm));
         return Known.APPLIED;
     }
 
-    private ApplyResult onePhaseResult(LogRecord.OnePhaseResult record, long entryTerm) {
+    private ApplyResult recordOnePhaseResult(LogRecord.OnePhaseResult record, long entryTerm) {
         TransactionId id = record.transaction();
-        OpenTransaction standing = open.get(id);
-        if (standing == null || standing.phase() != Phase.ONE_PHASE) {
-            return standing(id, standing, entryTerm);
+        OpenTransaction current = open.get(id);
+        if (current == null || current.phase() != Phase.ONE_PHASE) {
+            return currentResult(id, current, entryTerm);
         }
         if (record.outcome() == Outcome.ABORTED) {
-            settle(standing.withPhase(Phase.ABORTED, null, record.decidedAt()));
+            storeDecided(current.withPhase(Phase.ABORTED, null, record.decidedAt()));
             return Known.ABORTED;
         }
-        List<Member> voted = standing.members() == null
+        List<Member> voted = current.members() == null
                 ? List.of()
-                : standing.members().stream().map(m -> m.withVote(Vote.YES)).toList();
-        settle(standing.withPhase(Phase.COMMITTED, voted, record.decidedAt())
+                : current.members().stream().map(m -> m.withVote(Vote.YES)).toList();
+        storeDecided(current.withPhase(Phase.COMMITTED, voted, record.decidedAt())
                 .withAcknowledged(voted.stream().map(Member::participant).toList()));
         return Known.COMMITTED;
     }
 
     private ApplyResult acknowledge(LogRecord.Acknowledged record, long entryTerm) {
-        OpenTransaction standing = open.get(record.transaction());
-        if (standing != null && standing.phase() == Phase.COMMITTED) {
-            settle(standing.withAcknowledged(record.participants()));
+        OpenTransaction current = open.get(record.transaction());
+        if (current != null && current.phase() == Phase.COMMITTED) {
+            storeDecided(current.withAcknowledged(record.participants()));
         }
-        return standing(record.transaction(), open.get(record.transaction()), entryTerm);
+        return currentResult(record.transaction(), open.get(record.transaction()), entryTerm);
     }
 
-    private ApplyResult heuristic(TransactionId id, HeuristicOutcome heuristic, long entryTerm) {
-        OpenTransaction standing = open.get(id);
-        if (standing == null && id.protocol().asksAcceptors() && finished.get(id) == null) {
-            return standing(id, null, entryTerm); // The acceptors' choice has not been learned yet.
+    private ApplyResult recordHeuristic(TransactionId id, HeuristicOutcome heuristic, long entryTerm) {
+        OpenTransaction current = open.get(id);
+        if (current == null && id.protocol().asksAcceptors() && finished.get(id) == null) {
+            return currentResult(id, null, entryTerm); // The acceptors' choice has not been learned yet.
         }
-        if (standing == null) {
+        if (current == null) {
             // The outcome also stays in the finished store, where a reader that missed the open transaction must find
             // it.
-            standing = OpenTransaction.reopened(id, entryTerm, finished.get(id));
+            current = OpenTransaction.reopen(id, entryTerm, finished.get(id));
         }
-        boolean known = standing.heuristics().stream()
+        boolean known = current.heuristics().stream()
                 .anyMatch(h -> h.participant().equals(heuristic.participant()) && h.kind() == heuristic.kind());
         if (!known) {
-            open.put(id, standing.withHeuristic(heuristic).withAcknowledged(List.of(heuristic.participant())));
+            open.put(id, current.withHeuristic(heuristic).withAcknowledged(List.of(heuristic.participant())));
         }
         return Known.APPLIED;
     }
 
     private ApplyResult resolve(LogRecord.HeuristicResolved record, long entryTerm) {
-        OpenTransaction standing = open.get(record.transaction());
-        if (standing == null) {
-            return standing(record.transaction(), null, entryTerm);
+        OpenTransaction current = open.get(record.transaction());
+        if (current == null) {
+            return currentResult(record.transaction(), null, entryTerm);
         }
-        for (HeuristicOutcome h : standing.heuristics()) {
+        for (HeuristicOutcome h : current.heuristics()) {
             if (h.participant().equals(record.participant())) {
-                standing = standing.withHeuristic(new HeuristicOutcome(h.participant(), h.kind(), true));
+                current = current.withHeuristic(new HeuristicOutcome(h.participant(), h.kind(), true));
             }
         }
-        settle(standing);
+        storeDecided(current);
         return Known.APPLIED;
     }
 
@@ -281,15 +281,15 @@ final class Transactions {
     }
 
     private OpenTransaction openOrNew(TransactionId id, long entryTerm, long createdAt, long deadline) {
-        OpenTransaction standing = open.get(id);
-        return standing != null ? standing : OpenTransaction.begun(id, entryTerm, createdAt, deadline);
+        OpenTransaction current = open.get(id);
+        return current != null ? current : OpenTransaction.begin(id, entryTerm, createdAt, deadline);
     }
 
     /**
      * Keeps a decided transaction open while acknowledgements or resolutions are outstanding. Otherwise stores its
      * outcome and then removes it from the open transactions, in that order.
      */
-    private void settle(OpenTransaction transaction) {
+    private void storeDecided(OpenTransaction transaction) {
         if (!transaction.isFinished()) {
             open.put(transaction.id(), transaction);
             return;

@@ -46,7 +46,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
      * key is written to the log immediately.
      */
     public static Step begin(Origin origin) {
-        return around(TwoPhaseCoordinator.begin(origin));
+        return wrap(TwoPhaseCoordinator.begin(origin));
     }
 
     /**
@@ -56,10 +56,10 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
      * @param origin the new leader's term, together with the times from the log record
      */
     public static Step takeOver(OpenTransaction found, Origin origin) {
-        return around(TwoPhaseCoordinator.takeOver(found, origin));
+        return wrap(TwoPhaseCoordinator.takeOver(found, origin));
     }
 
-    private static Step around(Step first) {
+    private static Step wrap(Step first) {
         ThreePhaseCoordinator next = new ThreePhaseCoordinator((TwoPhaseCoordinator) first.next(), List.of(), false);
         return new Step(next, first.append(), next.owed(), first.refusal());
     }
@@ -72,7 +72,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         if (event instanceof CoordinatorEvent.Replied r
                 && r.sent() instanceof Message.PreCommit
                 && r.reply() instanceof Reply.Acknowledged reply) {
-            return step(acknowledgedBy(r.sent(), reply.branch()), List.of());
+            return step(withPreCommitAck(r.sent(), reply.branch()), List.of());
         }
         Step decided = decision.on(event, now);
         ThreePhaseCoordinator next =
@@ -86,7 +86,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         return Step.between(this, next, append, null);
     }
 
-    private ThreePhaseCoordinator acknowledgedBy(Message sent, String participant) {
+    private ThreePhaseCoordinator withPreCommitAck(Message sent, String participant) {
         boolean awaited = phase() != Phase.DEPOSED
                 && sent.term() == origin().term()
                 && member(participant).isPresent()
@@ -110,10 +110,10 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         boolean all = allPreCommitted();
         List<Message> owed = new ArrayList<>();
         for (Message commit : decision.owed()) {
-            boolean known = hasPreCommitted(commit.branch());
-            if (all || patienceEnded && known) {
+            boolean memberPreCommitted = hasPreCommitted(commit.branch());
+            if (all || patienceEnded && memberPreCommitted) {
                 owed.add(commit);
-            } else if (!known) {
+            } else if (!memberPreCommitted) {
                 owed.add(preCommit(commit.branch()));
             }
         }

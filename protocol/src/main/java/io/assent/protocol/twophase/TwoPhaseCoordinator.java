@@ -79,24 +79,25 @@ public record TwoPhaseCoordinator(
      */
     public static Step takeOver(OpenTransaction found, Origin origin) {
         List<Member> known = found.members() == null ? List.of() : found.members();
-        LogRecord.Adopted claim = new LogRecord.Adopted(origin.id());
+        LogRecord.Adopted adoptRecord = new LogRecord.Adopted(origin.id());
         if (found.phase() != OpenTransaction.Phase.ENROLLED) {
             // Skip the ADOPT record. The log would only return the current state (G5), which is already known.
-            return adopting(found, origin, known).on(new CoordinatorEvent.Applied(claim, found.standing(), found), 0);
+            return createAdopting(found, origin, known)
+                    .on(new CoordinatorEvent.Applied(adoptRecord, found.standing(), found), 0);
         }
         if (known.stream().anyMatch(m -> m.vote() == Vote.NO)) {
             // A NO vote marks an enlistment that only the earlier leader knew about. Committing without it is unsafe.
             AbortReason lost = AbortReason.of(AbortReason.Code.COORDINATOR_LOST);
-            return adopting(found, origin, List.of()).on(new CoordinatorEvent.AbortRequested(lost), 0);
+            return createAdopting(found, origin, List.of()).on(new CoordinatorEvent.AbortRequested(lost), 0);
         }
         // YES votes were given to another leader and must be collected again (L3). READ_ONLY voters have already ended.
-        List<Member> asked = known.stream()
+        List<Member> revoting = known.stream()
                 .map(m -> m.vote() == Vote.READ_ONLY ? m : m.withVote(null))
                 .toList();
-        return new Step(adopting(found, origin, asked), List.of(claim), List.of(), null);
+        return new Step(createAdopting(found, origin, revoting), List.of(adoptRecord), List.of(), null);
     }
 
-    private static TwoPhaseCoordinator adopting(OpenTransaction found, Origin origin, List<Member> members) {
+    private static TwoPhaseCoordinator createAdopting(OpenTransaction found, Origin origin, List<Member> members) {
         boolean enlistmentsLost = found.phase() == OpenTransaction.Phase.ENROLLED && found.members() == null;
         return new TwoPhaseCoordinator(
                 origin,
@@ -126,15 +127,15 @@ public record TwoPhaseCoordinator(
 
     @Override
     public List<Message> owed() {
-        ApplyResult standing = fact;
+        ApplyResult logResult = fact;
         boolean silent = phase == Phase.RECORDING || phase == Phase.EXPIRED || phase == Phase.DEPOSED;
-        if (standing != null && !silent) {
-            return owed(standing);
+        if (logResult != null && !silent) {
+            return owed(logResult);
         }
         return switch (phase) {
-            case PREPARING -> toEach(m -> m.vote() == null, this::prepare);
+            case PREPARING -> messagesFor(m -> m.vote() == null, this::prepareMessage);
             // No record was ever submitted, so no other leader can decide the transaction and ABORT is safe to send.
-            case ABORTING -> aborts();
+            case ABORTING -> abortMessages();
             default -> List.of();
         };
     }
@@ -143,33 +144,33 @@ public record TwoPhaseCoordinator(
      * Returns the messages that a log result requires. COMMIT, and ABORT for a transaction that was submitted to the
      * log, are produced only here (L6).
      */
-    private List<Message> owed(ApplyResult standing) {
-        if (standing == Known.COMMITTED) {
-            return toEach(
+    private List<Message> owed(ApplyResult logResult) {
+        if (logResult == Known.COMMITTED) {
+            return messagesFor(
                     m -> m.vote() == Vote.YES && !hasAcknowledged(m),
                     m -> new Message.Commit(id(), m.participant(), origin.term(), members));
         }
-        if (standing == Known.ABORTED || standing == Known.DEAD) {
-            return phase == Phase.ABORTING ? aborts() : List.of();
+        if (logResult == Known.ABORTED || logResult == Known.DEAD) {
+            return phase == Phase.ABORTING ? abortMessages() : List.of();
         }
-        if (standing == Known.ONE_PHASE) {
-            return members.stream().map(this::delegate).toList();
+        if (logResult == Known.ONE_PHASE) {
+            return members.stream().map(this::onePhaseMessage).toList();
         }
         return List.of();
     }
 
-    private List<Message> aborts() {
-        return toEach(
+    private List<Message> abortMessages() {
+        return messagesFor(
                 m -> m.vote() != Vote.NO && m.vote() != Vote.READ_ONLY && !hasAcknowledged(m),
                 m -> new Message.Abort(id(), m.participant(), origin.term()));
     }
 
-    private Message prepare(Member m) {
+    private Message prepareMessage(Member m) {
         return new Message.Prepare(
                 id(), m.participant(), origin.term(), members, origin.deadline(), m.token(), m.calls());
     }
 
-    private Message delegate(Member m) {
+    private Message onePhaseMessage(Member m) {
         return inquiring
                 ? new Message.Inquire(id(), m.participant(), origin.term(), true, null)
                 : new Message.CommitOnePhase(id(), m.participant(), origin.term(), m.token(), m.calls());
@@ -180,10 +181,10 @@ public record TwoPhaseCoordinator(
     }
 
     /** Creates a message for each matching member. A stream would cost more than the messages on this hot path. */
-    private List<Message> toEach(Predicate<Member> concerned, Function<Member, Message> message) {
+    private List<Message> messagesFor(Predicate<Member> filter, Function<Member, Message> message) {
         List<Message> messages = new ArrayList<>(members.size());
         for (Member m : members) {
-            if (concerned.test(m)) {
+            if (filter.test(m)) {
                 messages.add(message.apply(m));
             }
         }

@@ -36,18 +36,18 @@ import org.jspecify.annotations.Nullable;
 final class TwoPhaseTransition {
 
     /** The call count of a branch that enlists itself because its response may not identify it to the initiator. */
-    private static final Integer SEEN_BY_NOBODY = 0;
+    private static final Integer SELF_ENLISTED_CALLS = 0;
 
     private final TwoPhaseCoordinator before;
     private final long now;
-    private final List<LogRecord.OfTransaction> append = new ArrayList<>();
+    private final List<LogRecord.OfTransaction> recordsToAppend = new ArrayList<>();
     private Phase phase;
     private List<Member> members;
     private boolean dispatched;
     private boolean enlistmentsLost;
     private boolean inquiring;
     private boolean settled;
-    private @Nullable ApplyResult fact;
+    private @Nullable ApplyResult logResult;
     private @Nullable AbortReason reason;
     private long decidedAt;
     private Acknowledgements progress;
@@ -62,7 +62,7 @@ final class TwoPhaseTransition {
         enlistmentsLost = state.enlistmentsLost();
         inquiring = state.inquiring();
         settled = state.settled();
-        fact = state.fact();
+        logResult = state.fact();
         reason = state.reason();
         decidedAt = state.decidedAt();
         progress = state.progress();
@@ -73,17 +73,17 @@ final class TwoPhaseTransition {
             case CoordinatorEvent.Enlisted e -> enlist(e.member());
             case CoordinatorEvent.CommitRequested e -> requestCommit(e.branches());
             case CoordinatorEvent.AbortRequested e -> requestAbort(e);
-            case CoordinatorEvent.Replied e -> reply(e.sent(), e.reply());
-            case CoordinatorEvent.TimerFired e -> timer(e);
-            case CoordinatorEvent.Applied e -> applied(e.record(), e.fact(), e.standing());
-            case CoordinatorEvent.Looked e -> looked(e.standing());
-            case CoordinatorEvent.Resolved e -> confirm(Confirmation.ofOperator(before, e, true));
+            case CoordinatorEvent.Replied e -> onReply(e.sent(), e.reply());
+            case CoordinatorEvent.TimerFired e -> onTimer(e);
+            case CoordinatorEvent.Applied e -> onApplied(e.record(), e.fact(), e.standing());
+            case CoordinatorEvent.Looked e -> onStatusRead(e.standing());
+            case CoordinatorEvent.Resolved e -> applyConfirmation(Confirmation.ofOperator(before, e, true));
             case CoordinatorEvent.Consulted e -> {} // This protocol sends no replica requests.
         }
-        return step();
+        return buildStep();
     }
 
-    private Step step() {
+    private Step buildStep() {
         TwoPhaseCoordinator next = new TwoPhaseCoordinator(
                 before.origin(),
                 phase,
@@ -92,23 +92,23 @@ final class TwoPhaseTransition {
                 enlistmentsLost,
                 inquiring,
                 settled,
-                fact,
+                logResult,
                 reason,
                 decidedAt,
                 progress);
-        return Step.between(before, next, append, refusal);
+        return Step.between(before, next, recordsToAppend, refusal);
     }
 
     // Enlistment and vote collection.
 
     private void enlist(Member member) {
-        takePart(Participation.enlist(before, member));
-        if (refusal == null && dispatched && SEEN_BY_NOBODY.equals(member.calls())) {
+        applyParticipation(Participation.enlist(before, member));
+        if (refusal == null && dispatched && SELF_ENLISTED_CALLS.equals(member.calls())) {
             // A commit request is checked against enlistments that exist only in this leader's memory. A later leader
             // that finds the transaction in the log must not commit without this branch, which the initiator may not
             // know about. Log a placeholder member that votes NO and whose token matches no branch.
-            Member refusing = member.withWork("none", SEEN_BY_NOBODY).withVote(Vote.NO);
-            dispatch(before.origin().enrolled(List.of(refusing)));
+            Member placeholder = member.withWork("none", SELF_ENLISTED_CALLS).withVote(Vote.NO);
+            dispatch(before.origin().enrolled(List.of(placeholder)));
         }
     }
 
@@ -116,7 +116,7 @@ final class TwoPhaseTransition {
         switch (phase) {
             case ADOPTING -> refusal = RequestRefusal.ADOPTING;
             case ACTIVE -> freeze(branches);
-            case PREPARING -> takePart(Participation.repeat(before, branches));
+            case PREPARING -> applyParticipation(Participation.repeat(before, branches));
             case DECIDING, DELEGATING, DELEGATED, RECORDING, PRE_COMMITTING, COMMITTING, COMMITTED -> {
                 if (branches != null && !CommitMember.nameAll(branches, members)) {
                     refusal = RequestRefusal.BRANCH_MISMATCH;
@@ -132,13 +132,13 @@ final class TwoPhaseTransition {
             abort(AbortReason.of(AbortReason.Code.COORDINATOR_LOST));
             return;
         }
-        takePart(Participation.freeze(before, branches));
+        applyParticipation(Participation.freeze(before, branches));
         if (phase == Phase.ACTIVE && refusal == null) {
-            askForVotes();
+            requestVotes();
         }
     }
 
-    private void askForVotes() {
+    private void requestVotes() {
         Origin origin = before.origin();
         Member first = members.isEmpty() ? null : members.getFirst();
         if (first != null && members.size() == 1 && first.onePhase() && first.vote() == null) {
@@ -149,24 +149,24 @@ final class TwoPhaseTransition {
         }
     }
 
-    private void takePart(Participation asked) {
-        members = asked.members();
-        refusal = asked.refusal();
-        if (asked.obstacle() != null) {
-            abort(asked.obstacle());
+    private void applyParticipation(Participation participation) {
+        members = participation.members();
+        refusal = participation.refusal();
+        if (participation.obstacle() != null) {
+            abort(participation.obstacle());
         }
     }
 
-    private void requestAbort(CoordinatorEvent.AbortRequested asked) {
+    private void requestAbort(CoordinatorEvent.AbortRequested request) {
         if (phase == Phase.ADOPTING || phase == Phase.ACTIVE || phase == Phase.PREPARING) {
-            members = CommitMember.united(members, asked.branches());
-            abort(asked.reason());
+            members = CommitMember.united(members, request.branches());
+            abort(request.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
             refusal = RequestRefusal.ALREADY_COMMITTED;
         } // Otherwise the transaction is already aborting, or only the log can determine the outcome (L4).
     }
 
-    private void timer(CoordinatorEvent.TimerFired fired) {
+    private void onTimer(CoordinatorEvent.TimerFired fired) {
         switch (phase) {
             case ACTIVE -> abort(AbortReason.of(AbortReason.Code.TIMEOUT));
             case ADOPTING, PREPARING -> abort(fired.reason(members));
@@ -175,20 +175,21 @@ final class TwoPhaseTransition {
         }
     }
 
-    private void reply(Message sent, Reply reply) {
+    private void onReply(Message sent, Reply reply) {
         if (before.member(reply.branch()).isEmpty()
                 || sent.term() != before.origin().term()) {
             return;
         }
         switch (reply) {
-            case Reply.Voted r -> vote(r);
-            case Reply.OutcomeReported r when phase == Phase.DELEGATED -> record(r.outcome(), r.reason());
-            case Reply.StateReported r when phase == Phase.DELEGATED && inquiring -> inquired(r.state());
-            default -> confirm(Confirmation.ofReply(before, sent, reply, true));
+            case Reply.Voted r -> onVote(r);
+            case Reply.OutcomeReported r
+            when phase == Phase.DELEGATED -> recordOnePhaseOutcome(r.outcome(), r.reason());
+            case Reply.StateReported r when phase == Phase.DELEGATED && inquiring -> onInquiryReply(r.state());
+            default -> applyConfirmation(Confirmation.ofReply(before, sent, reply, true));
         }
     }
 
-    private void vote(Reply.Voted voted) {
+    private void onVote(Reply.Voted voted) {
         List<Member> counted = Participation.voted(before, voted);
         if (counted.equals(members)) {
             return;
@@ -216,8 +217,8 @@ final class TwoPhaseTransition {
         return true;
     }
 
-    private void abort(AbortReason why) {
-        reason = why;
+    private void abort(AbortReason cause) {
+        reason = cause;
         if (dispatched) {
             phase = Phase.ABORT_DISPATCHED;
             dispatch(new LogRecord.Aborted(before.id()));
@@ -229,63 +230,63 @@ final class TwoPhaseTransition {
 
     private void dispatch(LogRecord.OfTransaction record) {
         dispatched = true;
-        append.add(record);
+        recordsToAppend.add(record);
     }
 
     // One-phase commit: the only member decides and reports the outcome.
 
-    private void delegated(@Nullable OpenTransaction standing) {
+    private void onDelegated(@Nullable OpenTransaction current) {
         if (phase == Phase.RECORDING || phase == Phase.DELEGATED) {
             return;
         }
         // Query first unless this leader submitted the record, since another leader may already have requested commit.
         inquiring = phase != Phase.DELEGATING;
-        members = standing == null || standing.members() == null ? members : standing.members();
-        fact = Known.ONE_PHASE;
+        members = current == null || current.members() == null ? members : current.members();
+        logResult = Known.ONE_PHASE;
         phase = Phase.DELEGATED;
     }
 
-    private void inquired(BranchState state) {
+    private void onInquiryReply(BranchState state) {
         switch (state) {
-            case COMMITTED -> record(Outcome.COMMITTED, null);
-            case ABORTED -> record(Outcome.ABORTED, null);
+            case COMMITTED -> recordOnePhaseOutcome(Outcome.COMMITTED, null);
+            case ABORTED -> recordOnePhaseOutcome(Outcome.ABORTED, null);
             case PREPARED -> inquiring = false; // Send COMMIT_ONE_PHASE next.
             case NOT_VOTED, PRE_COMMITTED, UNKNOWN -> {}
         }
     }
 
-    private void record(Outcome outcome, @Nullable String words) {
-        told(outcome, words);
+    private void recordOnePhaseOutcome(Outcome outcome, @Nullable String explanation) {
+        adoptOnePhaseOutcome(outcome, explanation);
         decidedAt = now;
         phase = Phase.RECORDING;
         dispatch(new LogRecord.OnePhaseResult(before.id(), outcome, now));
     }
 
-    /** Adopts the outcome of the only member. {@code words} is the member's explanation of an abort, if any. */
-    private void told(Outcome outcome, @Nullable String words) {
+    /** Adopts the outcome of the only member. {@code explanation} is the member's explanation of an abort, if any. */
+    private void adoptOnePhaseOutcome(Outcome outcome, @Nullable String explanation) {
         Member sole = members.getFirst();
         if (outcome == Outcome.COMMITTED) {
-            fact = Known.COMMITTED;
+            logResult = Known.COMMITTED;
             members = List.of(sole.withVote(Vote.YES));
         } else {
-            fact = Known.ABORTED;
-            String why = words != null ? words : "The participant rolled back";
-            reason = AbortReason.ofBranch(AbortReason.Code.VOTE_NO, sole.participant(), why);
+            logResult = Known.ABORTED;
+            String message = explanation != null ? explanation : "The participant rolled back";
+            reason = AbortReason.ofBranch(AbortReason.Code.VOTE_NO, sole.participant(), message);
         }
         progress = progress.withAcknowledged(sole.participant());
     }
 
     // Results from the log.
 
-    private void applied(LogRecord.OfTransaction record, ApplyResult result, @Nullable OpenTransaction standing) {
+    private void onApplied(LogRecord.OfTransaction record, ApplyResult result, @Nullable OpenTransaction current) {
         progress = progress.after(record);
         switch (result) {
             case Known known -> {
                 switch (known) {
-                    case APPLIED -> confirmed(record);
-                    case COMMITTED -> committedInLog(record, standing);
-                    case ABORTED, DEAD -> aborted(known);
-                    case ONE_PHASE -> delegated(standing);
+                    case APPLIED -> onRecordAccepted(record);
+                    case COMMITTED -> onCommitApplied(record, current);
+                    case ABORTED, DEAD -> onAbortApplied(known);
+                    case ONE_PHASE -> onDelegated(current);
                     case EXPIRED -> end(Phase.EXPIRED);
                     case SLOT_ELSEWHERE -> end(Phase.DROPPED);
                 }
@@ -295,7 +296,7 @@ final class TwoPhaseTransition {
         }
     }
 
-    private void confirmed(LogRecord.OfTransaction record) {
+    private void onRecordAccepted(LogRecord.OfTransaction record) {
         if (record instanceof LogRecord.HeuristicReported) {
             progress = progress.withHeuristicLogged();
             endWhenAllAcknowledged();
@@ -308,22 +309,22 @@ final class TwoPhaseTransition {
         }
     }
 
-    private void committedInLog(LogRecord.OfTransaction record, @Nullable OpenTransaction standing) {
+    private void onCommitApplied(LogRecord.OfTransaction record, @Nullable OpenTransaction current) {
         if (phase == Phase.COMMITTED || phase == Phase.RECORDING) {
             phase = Phase.COMMITTED;
             settled = settled || progress.isAllIn(record) || record instanceof LogRecord.OnePhaseResult;
         } else if (phase != Phase.COMMITTING) {
             // Every member of a decision has voted. This excludes branches that only an abort request listed.
-            committed(
-                    standing == null || standing.members() == null
+            startCommitting(
+                    current == null || current.members() == null
                             ? members.stream().filter(m -> m.vote() != null).toList()
-                            : standing.members());
+                            : current.members());
         }
     }
 
-    private void committed(List<Member> decided) {
+    private void startCommitting(List<Member> decided) {
         members = decided;
-        fact = Known.COMMITTED;
+        logResult = Known.COMMITTED;
         reason = null;
         phase = Phase.COMMITTING;
         if (decided.stream().noneMatch(m -> m.vote() == Vote.YES)) {
@@ -333,7 +334,7 @@ final class TwoPhaseTransition {
         }
     }
 
-    private void aborted(Known result) {
+    private void onAbortApplied(Known result) {
         if (phase == Phase.ABORTED || phase == Phase.ABORTING) {
             return;
         }
@@ -341,7 +342,7 @@ final class TwoPhaseTransition {
             end(Phase.ABORTED);
             return;
         }
-        fact = result;
+        logResult = result;
         reason = reason == null ? AbortReason.of(AbortReason.Code.COORDINATOR_LOST) : reason;
         phase = Phase.ABORTING;
         endWhenAllAcknowledged();
@@ -353,27 +354,28 @@ final class TwoPhaseTransition {
      * <p>In-flight records from an earlier leader can finish a transaction for which this leader is still sending
      * messages. The participants may then legitimately have forgotten it and will never reply (L7).
      */
-    private void looked(TransactionStatus standing) {
-        boolean expired = standing instanceof TransactionStatus.Expired;
-        if (phase == Phase.COMMITTING && (expired || standing instanceof TransactionStatus.Finished)) {
+    private void onStatusRead(TransactionStatus status) {
+        boolean expired = status instanceof TransactionStatus.Expired;
+        if (phase == Phase.COMMITTING && (expired || status instanceof TransactionStatus.Finished)) {
             for (Member member : members) {
-                progress = isWaitedFor(member) ? progress.withAcknowledged(member.participant()) : progress;
+                progress =
+                        isAwaitingAcknowledgement(member) ? progress.withAcknowledged(member.participant()) : progress;
             }
             end(Phase.COMMITTED);
         } else if (phase == Phase.DELEGATED && expired) {
             end(Phase.EXPIRED);
-        } else if (phase == Phase.DELEGATED && standing instanceof TransactionStatus.Finished finished) {
-            told(finished.outcome(), null);
+        } else if (phase == Phase.DELEGATED && status instanceof TransactionStatus.Finished finished) {
+            adoptOnePhaseOutcome(finished.outcome(), null);
             end(finished.outcome() == Outcome.COMMITTED ? Phase.COMMITTED : Phase.ABORTED);
         }
     }
 
     // Acknowledgements after the decision.
 
-    private void confirm(Confirmation told) {
-        refusal = told.refusal();
-        progress = told.progress();
-        told.append().forEach(this::dispatch);
+    private void applyConfirmation(Confirmation confirmation) {
+        refusal = confirmation.refusal();
+        progress = confirmation.progress();
+        confirmation.append().forEach(this::dispatch);
         endWhenAllAcknowledged();
     }
 
@@ -382,7 +384,7 @@ final class TwoPhaseTransition {
      * transaction can be forgotten. An aborted transaction needs no such record.
      */
     private void endWhenAllAcknowledged() {
-        if (members.stream().anyMatch(this::isWaitedFor) || !progress.isLogged()) {
+        if (members.stream().anyMatch(this::isAwaitingAcknowledgement) || !progress.isLogged()) {
             return;
         }
         if (phase == Phase.COMMITTING) {
@@ -393,15 +395,15 @@ final class TwoPhaseTransition {
         }
     }
 
-    private boolean isWaitedFor(Member member) {
-        boolean told = phase == Phase.COMMITTING
+    private boolean isAwaitingAcknowledgement(Member member) {
+        boolean notified = phase == Phase.COMMITTING
                 ? member.vote() == Vote.YES
                 : member.vote() != Vote.NO && member.vote() != Vote.READ_ONLY;
-        return told && !progress.acknowledged().contains(member.participant());
+        return notified && !progress.acknowledged().contains(member.participant());
     }
 
-    private void end(Phase last) {
-        phase = last;
+    private void end(Phase finalPhase) {
+        phase = finalPhase;
         settled = true;
     }
 }

@@ -220,7 +220,7 @@ class BranchWorkTest {
                     .does(new CancelUnit())
                     .on(new UnitEnded(true))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.TIME_IS_UP));
+                    .does(votedNo(AbortTexts.TIMED_OUT));
         }
 
         @Test
@@ -231,7 +231,7 @@ class BranchWorkTest {
                     .does(new CancelUnit())
                     .on(new UnitEnded(false))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.GIVEN_UP));
+                    .does(votedNo(AbortTexts.SHUTTING_DOWN));
         }
 
         @Test

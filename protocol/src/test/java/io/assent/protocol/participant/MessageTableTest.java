@@ -126,12 +126,12 @@ class MessageTableTest {
                     .does(new EndAndPrepare())
                     .on(new PrepareEnded(PrepareResult.FAILED))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.NOT_PREPARED));
+                    .does(votedNo(AbortTexts.PREPARE_FAILED));
             working()
                     .hears(prepare())
                     .on(new PrepareEnded(PrepareResult.FAILED, "the disk is full"))
                     .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.NOT_PREPARED + ": the disk is full"));
+                    .does(votedNo(AbortTexts.PREPARE_FAILED + ": the disk is full"));
         }
 
         @Test
@@ -352,7 +352,7 @@ class MessageTableTest {
 
         @Test
         void prepareIsAnsweredNoSoThatNothingHangs() {
-            aborted().hears(prepare()).does(votedNo(AbortTexts.ABORT_WAS_TOLD));
+            aborted().hears(prepare()).does(votedNo(AbortTexts.COORDINATOR_ABORTED));
             unknown().hears(prepare()).finds(Facts.ABORTED).does(votedNo(TOMBSTONE));
         }
 
@@ -364,7 +364,7 @@ class MessageTableTest {
 
         @Test
         void onePhaseCommitIsAnsweredAborted() {
-            aborted().hears(onePhase()).does(abortedInOnePhase(AbortTexts.ABORT_WAS_TOLD));
+            aborted().hears(onePhase()).does(abortedInOnePhase(AbortTexts.COORDINATOR_ABORTED));
         }
 
         @Test

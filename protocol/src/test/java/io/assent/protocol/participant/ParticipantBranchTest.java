@@ -70,12 +70,12 @@ class ParticipantBranchTest {
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
                     .findsNothing()
                     .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.NOT_PREPARED));
+                    .does(votedNo(AbortTexts.PREPARE_FAILED));
             working()
                     .hears(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
                     .finds(Facts.ABORTED)
-                    .does(votedNo(AbortTexts.NOT_PREPARED));
+                    .does(votedNo(AbortTexts.PREPARE_FAILED));
         }
 
         @Test
@@ -170,7 +170,7 @@ class ParticipantBranchTest {
         void preparedBranchWhoseEndIsUncertainIsAskedForInTheFacts_P4() {
             uncertainCommit().hears(prepare()).finds(Facts.PREPARED).does(voted(Vote.YES));
             uncertainCommit().hears(inquire(true)).finds(Facts.COMMITTED).does(state(BranchState.COMMITTED));
-            uncertainRollback().hears(prepare()).finds(Facts.ABORTED).does(votedNo(AbortTexts.ABORT_WAS_TOLD));
+            uncertainRollback().hears(prepare()).finds(Facts.ABORTED).does(votedNo(AbortTexts.COORDINATOR_ABORTED));
         }
 
         @Test
@@ -215,7 +215,10 @@ class ParticipantBranchTest {
         @Test
         void onePhaseCommitOfUnknownResultIsToldByTheFacts_P4() {
             onePhaseUnknown().finds(Facts.COMMITTED).does(outcome(Outcome.COMMITTED));
-            onePhaseUnknown().findsNothing().rollsBackLiveAndBuries().does(abortedInOnePhase(AbortTexts.NOT_COMMITTED));
+            onePhaseUnknown()
+                    .findsNothing()
+                    .rollsBackLiveAndBuries()
+                    .does(abortedInOnePhase(AbortTexts.ONE_PHASE_COMMIT_FAILED));
             onePhaseUnknown()
                     .findsNothing()
                     .on(new RollbackEnded())

@@ -155,7 +155,7 @@ enum Mutant {
             }
             AcceptorState next = new AcceptorState(
                     state.transaction(), r.ballot(), state.registrar(), state.branches(), state.learned());
-            return keep(next, state.report(r.ballot()));
+            return keep(next, state.createPhase1b(r.ballot()));
         }
     }
 

@@ -14,7 +14,7 @@ class OpenTransactionTest {
     private static final long TIMEOUT = 30_000;
 
     private static OpenTransaction begun(long createdAt, long deadline) {
-        return OpenTransaction.begun(Births.born(5, 0), 5, createdAt, deadline);
+        return OpenTransaction.begin(Births.born(5, 0), 5, createdAt, deadline);
     }
 
     @Test
