@@ -1,20 +1,20 @@
 /*
- * Which acceptors a PAXOS_COMMIT transaction T has (Q1, Q2): replicas come and go while T is unfinished, the leader hands
- * in two lists for its term, and one acceptor loses its disk.
+ * Models which acceptors decide a PAXOS_COMMIT transaction T (Q1, Q2). The membership changes while T is unfinished,
+ * the leader submits two acceptor lists for its term, and one acceptor loses its disk.
  *
- * Rules: Q2 and the record ACCEPTORS of G1 (Log, Leader, Recoverer), Q1 (Disk), 3.1 (Acceptor), 3.3 (Recoverer).
+ * Rules: Q2 and the ACCEPTORS record under G1 (Log, Leader, Recoverer), Q1 (Disk), 3.1 (Acceptor), 3.3 (Recoverer).
  *
- * Five replicas, two lists with one replica in common: first {0, 1, 2}, later {2, 3, 4}; the step-wise changes of the
- * membership between them are one. One instance stands for r0 and the member, who votes to the list that PREPARE named.
- * Ballot 0 is the vote; another replica recovers at ballot 1. A removed replica whose store is gone only
- * answers nothing, which is no matter of safety.
+ * Scope: five replicas and two lists that share one replica, first {0, 1, 2} and later {2, 3, 4}. The membership
+ * changes between them are a single step. One Paxos instance represents both r0 and the member, which sends its vote to
+ * the list in PREPARE. Ballot 0 is the vote, and another replica recovers at ballot 1. A removed replica whose storage
+ * is gone merely stops replying, which does not affect safety.
  *
- * Invariant: who says COMMITTED or ABORTED says what all others say (I2, I11).
+ * Invariant: all parties that report COMMITTED or ABORTED agree (I2, I11).
  *
  * Mutants:
- * - Q1: a replica without its disk keeps its incarnation
- * - M28 (Q2): the recoverer takes the present membership for the list
- * - SENT (Q2): the leader uses the list that it sent, not the one that stands
+ * - Q1: a replica that lost its disk keeps its incarnation.
+ * - M28 (Q2): the recoverer uses the current membership as the list.
+ * - SENT (Q2): the leader uses the list that it submitted instead of the one that was applied.
  */
 
 #define REPLICAS    5
@@ -32,13 +32,13 @@
 #define BALLOT(c)   ((c) / 3)
 #define VALUE(c)    ((c) % 3)
 
-byte members = 1;               /* the present membership, as the number of the list that it equals */
-byte handed;                    /* the lists, as bits, that the leader has handed to the log */
+byte members = 1;               /* the current membership, as the number of the matching list */
+byte handed;                    /* bit set of the lists that the leader has submitted to the log */
 byte standing;                  /* the list that ACCEPTORS left in the applied state */
-byte prepared;                  /* the list that PREPARE named */
+byte prepared;                  /* the list that PREPARE contained */
 
 byte promised[REPLICAS], cell[REPLICAS];
-bool lost[REPLICAS];            /* another storage incarnation than the one in the list */
+bool lost[REPLICAS];            /* its storage incarnation differs from the one in the list */
 byte accepted[2];               /* the acceptors, as bits, by ballot */
 byte proposed, asked;           /* 2a at ballot 1: the value, and the list that it goes to */
 bool saidCommitted, saidAborted;
@@ -59,13 +59,13 @@ proctype Acceptor(byte a) {
 
 active proctype Log() {
     do
-    :: d_step { (handed & 1) != 0 && standing == 0 -> standing = 1 }           /* the first one stands for ever */
+    :: d_step { (handed & 1) != 0 && standing == 0 -> standing = 1 }           /* the first list is final */
     :: d_step { (handed & 2) != 0 && standing == 0 -> standing = 2 }
     :: members == 1 -> members = 2
     od
 }
 
-/* The leader of T's birth term. Its first ACCEPTORS seems lost, so it hands in another one. */
+/* The leader of T's birth term. Its first ACCEPTORS record seems lost, so it submits another. */
 active proctype Leader() {
     byte sent;
     atomic { handed = members; sent = members };
@@ -84,7 +84,7 @@ active proctype Leader() {
 #ifdef M28
 #define LIST members
 #else
-#define LIST standing           /* 0 as long as it does not know it: the answer is PENDING */
+#define LIST standing           /* 0 while the list is unknown, and the outcome is PENDING */
 #endif
 
 active proctype Recoverer() {
@@ -113,7 +113,7 @@ active proctype Recoverer() {
     fi
 }
 
-/* Q1. One acceptor loses its disk, and comes back with another storage incarnation, in no list of before. */
+/* Q1. One acceptor loses its disk and returns with a new storage incarnation, which is in no earlier list. */
 #ifdef Q1
 #define REJOINS_AS_ANOTHER false
 #else

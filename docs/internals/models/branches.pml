@@ -1,21 +1,25 @@
 /*
- * The branch that commits is the branch that worked: an initiator makes two calls to one participant within T, either
- * answer may be lost, the participant may restart at any time, and calls and PREPARE come late and repeatedly.
+ * Models that the branch that commits is the branch that did the work. An initiator makes two calls to one participant
+ * in transaction T. Either response may be lost, the participant may restart at any time, and calls and PREPARE may be
+ * delayed and duplicated.
  *
- * Rules: L2 (Coordinator, look-up in Participant), L8 (Initiator, onPrepare, call), READ_ONLY of 1.5, the handed-over vote,
- * and the columns PREPARE, COMMIT, ABORT and Restart of 1.7 for a participant that loses unprepared work.
+ * Rules: L2 (Coordinator, the lookup in Participant), L8 (Initiator, onPrepare, onCall), READ_ONLY of 1.5, handed-over
+ * votes, and the columns PREPARE, COMMIT and ABORT of table 1.7 for a participant that loses unprepared work in a
+ * restart.
  *
- * A call is one step at the participant: PREPARE waits for one that is running. The decision is one cell, see
- * intent-log.pml. Another leader may take T over once, and ask again. Other members are not modelled, T may commit
- * without this one. The initiator commits with what it has seen, whether or not it knows that an answer is missing.
+ * Scope: a call is one step at the participant, because PREPARE waits for a running call. The decision is one variable
+ * (see intent-log.pml). Another leader may take over T once and request the vote again. Other members are not modelled,
+ * and T may commit without this one. The initiator commits with the responses that it has received, whether or not it
+ * knows that one is missing.
  *
- * Invariants (I21): a branch that commits holds the calls that the initiator has seen answered, all of them and no other;
- * T commits only if each answered call that has written stands in a branch that voted YES; who voted YES in a committed
- * T commits (I1).
+ * Invariants:
+ * - A committed branch contains exactly the calls for which the initiator received a response (I21).
+ * - T commits only if every such call that wrote data is in a branch that voted YES (I21).
+ * - A branch that voted YES in a committed T commits (I1).
  *
  * Mutants:
- * - M15 and M18 (L2), M24, M25 and M30 (L8)
- * - VOTE_ANYWAY (L8): a vote is handed over though it speaks of other calls
+ * - M15 and M18 (L2); M24, M25 and M30 (L8).
+ * - VOTE_ANYWAY (L8): a vote is handed over although it covers different calls.
  */
 
 #define CALLS     2
@@ -23,9 +27,9 @@
 /* A call. */
 #define NOT_SENT  0
 #define SENT      1
-#define EXECUTED  2         /* the answer is on its way */
+#define EXECUTED  2         /* the response is in flight */
 #define ANSWERED  3
-#define FAILED    4         /* the answer is an error, or is lost for good */
+#define FAILED    4         /* the response is an error or is lost */
 
 /* Votes; none is 0. */
 #define NO_VOTE   0
@@ -44,14 +48,14 @@
 
 /* The initiator. */
 byte call[CALLS];
-bool counted[CALLS];                /* answered when commit was requested */
+bool counted[CALLS];                /* its response had arrived when commit was requested */
 byte answerToken[CALLS], answerCalls[CALLS], answerVote[CALLS];
 bool wrote[CALLS];
 
 /* The coordinator. */
 bool requested;                     /* commit was requested: J is frozen */
 bool isMember;                      /* the participant is in J */
-byte token, calls;                  /* what J says of its branch */
+byte token, calls;                  /* the token and call count in J */
 byte handedOver;                    /* its vote, if the initiator had one to hand over */
 byte vote;                          /* the first vote, which counts */
 bool adopted;                       /* T was enrolled, and another leader has taken it over */
@@ -64,7 +68,7 @@ byte branch, branchToken, branchCalls, tokens;
 bool holds[CALLS];                  /* the effects in the branch */
 bool f2, f3;
 byte restarts;
-bool replied[4];                    /* its answers to PREPARE, by vote */
+bool replied[4];                    /* its replies to PREPARE, by vote */
 
 #define IN_W      (isMember && vote == YES)
 
@@ -78,7 +82,7 @@ inline commitBranch() {
     leave(); f2 = true
 }
 
-/* A vote is passed on only if it speaks of all the calls that were seen answered. */
+/* A vote is handed over only if it covers all calls whose response arrived. */
 inline handOver(k) {
     if
 #ifdef VOTE_ANYWAY
@@ -91,7 +95,7 @@ inline handOver(k) {
     fi
 }
 
-/* An answer that is not in J's count is one that the initiator did not see. */
+/* J counts only the responses that the initiator received. */
 active proctype Initiator() {
     byte seen;
     do
@@ -134,7 +138,7 @@ asks:
     fi;
     if
     :: true
-    :: atomic {                                                 /* a new leader asks again */
+    :: atomic {                                                 /* a new leader requests the vote again */
         !adopted -> adopted = true;
         replied[YES] = false; replied[READ_ONLY] = false; replied[NO] = false;
         goto asks
@@ -159,7 +163,7 @@ inline prepare() {
     fi
 }
 
-/* The work of call k, as long as no fact forbids it; then, if the call asks for it, prepare and vote. */
+/* Executes call k unless a fact forbids it. Then prepares and votes if the call requests that. */
 inline onCall(k) {
     if
     :: f2 || f3 || branch == PREPARED -> call[k] = FAILED
@@ -206,7 +210,7 @@ inline onPrepare() {
         :: !(TOKEN_FITS && CALLS_FIT) -> rollBack(); result = NO
         :: rollBack(); result = NO                              /* prepare fails */
         fi
-    :: !f3 && branch == PREPARED -> result = (IS_KNOWN((TOKEN_FITS && CALLS_FIT)) -> YES : NO)  /* and stays so */
+    :: !f3 && branch == PREPARED -> result = (IS_KNOWN((TOKEN_FITS && CALLS_FIT)) -> YES : NO)  /* stays prepared */
     fi;
     replied[result] = true; result = NO_VOTE
 }
@@ -217,11 +221,11 @@ active proctype Participant() {
     :: atomic { call[0] == SENT -> onCall(0) }
     :: atomic { call[1] == SENT -> onCall(1) }
     :: atomic { requested && MUST_ASK && !f2 -> onPrepare() }
-    /* COMMIT to W */
+    /* COMMIT to a member that voted YES */
     :: atomic { decision == COMMIT && IN_W && !f2 -> assert(branch == PREPARED); commitBranch() }
     /* ABORT */
     :: atomic { decision == ABORT && !f3 -> rollBack() }
-    /* a prepared branch looks up: the answer is per transaction and participant */
+    /* a prepared branch looks up the outcome, which is specific to the participant */
 #ifdef M18
     :: atomic { branch == PREPARED && decision == COMMIT && !isMember -> commitBranch() }
 #else

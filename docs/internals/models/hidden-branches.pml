@@ -1,24 +1,24 @@
 /*
- * A branch of which the initiator may not hear: an answer loses the field that names it on its way, or a redirect is
- * followed below the initiator and another participant's answer arrives. An initiator makes two calls to one participant
- * within T, leaders change, and deposed ones go on.
+ * Models a branch that the initiator may never learn about. A response loses the header that identifies the branch, or
+ * the HTTP client follows a redirect and returns another participant's response. An initiator makes two calls to one
+ * participant in transaction T. Leaders change, and deposed leaders keep running.
  *
- * Rules: L9 (Participant, Leaders), its proven paths (Initiator), the count of calls of L8 where the branch is known, and the
- * rows "enrolled" of table 1.3 for a T that is in the log from its begin (inLog), or not.
+ * Rules: L9 (Participant, Leaders) with its proven paths (Initiator), the call count of L8 for a known branch, and the
+ * undecided rows of table 1.3. T may or may not be in the log from its beginning (inLog).
  *
- * Whether a path counts as proven is free: gateways may have been configured anew since it was. The log is one cell that
- * takes the records of its last term alone, see intent-log.pml. Other members are not modelled, T may commit without this
- * one. What tokens tell is in branches.pml.
+ * Scope: any path may count as proven, because a gateway may have been reconfigured since it was proven. The log is one
+ * variable that accepts only records of its latest term (see intent-log.pml). Other members are not modelled, and T may
+ * commit without this one. Tokens are modelled in branches.pml.
  *
- * Invariant (I21): T commits only with the work of each call that the initiator saw succeed, and no other.
+ * Invariant: T commits with exactly the work of the calls that the initiator saw succeed (I21).
  *
  * Mutants:
- * - M25 (L8)
- * - NOBODY: a participant does not enlist a branch that the answer may not name
- * - ANYWAY: it answers though it could not enlist the branch
- * - UNHEEDED: the initiator ignores an answer without the field on a path that it called proven
- * - VOLATILE: such an enlistment is not written to the log of a transaction that the log knows
- * - EARLY: it is answered before the log has it
+ * - M25 (L8).
+ * - NOBODY: a participant does not enlist a branch that its response may fail to identify.
+ * - ANYWAY: the participant responds although it could not enlist the branch.
+ * - UNHEEDED: the initiator ignores a missing header on a path that it declared proven.
+ * - VOLATILE: such an enlistment is not logged although the transaction is in the log.
+ * - EARLY: the enlistment is confirmed before its record is applied.
  */
 
 #define TERMS     3
@@ -26,8 +26,8 @@
 /* A call. */
 #define NOT_SENT  0
 #define SENT      1
-#define ENLISTING 2         /* worked, and a coordinator is to know before it is answered */
-#define WORKED    3         /* the answer is on its way */
+#define ENLISTING 2         /* executed; the branch must be enlisted before the response is sent */
+#define WORKED    3         /* the response is in flight */
 #define OVER      4
 
 #define UNDECIDED 0
@@ -35,12 +35,12 @@
 #define ABORT     2
 
 byte call[2];
-bool proven[2];             /* the request calls its path proven */
-bool known[2];              /* it names the live branch: the initiator has it in its list */
-bool redirects[2];          /* the answer sends the caller elsewhere */
+bool proven[2];             /* the request declares its path proven */
+bool known[2];              /* the request identifies the live branch, so the initiator knows it */
+bool redirects[2];          /* the response is a redirect */
 bool seen[2];               /* the initiator saw a success */
-byte counted;               /* answers that named the branch; without one it is not in the list */
-bool asked;                 /* commit is asked for, again and again */
+byte counted;               /* responses that identified the branch; if 0, the initiator omits it */
+bool asked;                 /* commit is requested, with retries */
 
 /* The participant. */
 byte calls;
@@ -53,7 +53,7 @@ byte last;
 bool refusing;              /* the log knows that a branch has enlisted itself */
 byte decision;
 bool open[TERMS], enlisted[TERMS], frozen[TERMS];
-byte waits[2];              /* the enlistment waits for its record in the log, of the term before this number */
+byte waits[2];              /* the term, plus 1, of the record that the enlistment waits for */
 
 inline send(k) {
     call[k] = SENT;
@@ -71,7 +71,7 @@ inline send(k) {
     fi
 }
 
-/* With its field; without it; not at all. */
+/* The response arrives with its header, arrives without it, or is lost. */
 inline hear(k) {
     call[k] = OVER;
     if
@@ -141,14 +141,14 @@ active proctype Participant() {
 #define IS_AWAITED IS_WRITTEN
 #endif
 
-/* A leader takes the branch in, whether or not it is deposed. */
+/* A leader enlists the branch, even if it is deposed. */
 inline enlist(k, t) {
     enlisted[t] = true;
     waits[k] = (IS_WRITTEN -> t + 1 : 0);
     call[k] = (IS_AWAITED -> ENLISTING : WORKED)
 }
 
-/* Its record is applied, or was written in vain, and the participant asks again. */
+/* The record is applied. If it has no effect, the participant retries. */
 inline write(k) {
     if
     :: last + 1 == waits[k] ->
@@ -194,7 +194,7 @@ inline decide(t) {
 
 active proctype Leaders() {
     do
-    /* another one leads */
+    /* the leader changes */
     :: atomic {
         begun && last < TERMS - 1 && decision == UNDECIDED -> last++;
         if

@@ -1,25 +1,28 @@
 /*
- * Two-phase commit with presumed abort and the intent log, over a replicated log: one transaction T of birth term 0,
- * two members, leaders of the terms 0, 1 and 2 that overlap at will.
+ * Models two-phase commit with presumed abort and the intent log, over a replicated log. There is one transaction T
+ * with birth term 0 and two members. The leaders of terms 0, 1 and 2 overlap arbitrarily.
  *
- * Rules: G1 and G5 (apply), L3, L4, L6, L7 and the table of 1.2 (Leader), the table of 1.3 (the first lines of Leader),
- * U1 and U3 (Replica), U2 (BirthTable), a prepared branch never decides (Participant).
+ * Rules: G1 and G5 (apply); L3, L4, L6, L7 and table 1.2 (Leader); table 1.3 (the first lines of Leader); U1 and U3
+ * (Replica); U2 (BirthTable); a prepared branch never decides (Participant).
  *
- * Raft is reduced to what it promises: terms never fall along the log, and the first entry of a term is its start-up
- * entry. So the log is the term that commits at present. A record that was handed over may be an entry of that term,
- * whether its own leader put it there or a retry through a later one, in any order with others (G4), many times, or
- * never. A suffix is lost when the start-up entry of a later term commits first; it rises again when the later leader
- * commits it before that.
+ * Scope: Raft is reduced to its guarantees. Terms never decrease along the log, and the first entry of a term is its
+ * startup entry. The log is therefore represented by the term that currently commits entries. A submitted record may
+ * become an entry of that term, appended by its own leader or retried through a later one. That may happen in any order
+ * (G4), several times, or never. A log suffix is lost if the startup entry of a later term commits first, and survives
+ * if the later leader commits it before that.
  *
- * There is one applied state and no index: a replica that lags is a reader that reads early and speaks late, and all
- * that is said is a bit that stays set and is heard at any later time, or never. Votes likewise.
+ * There is one applied state and no log index. A lagging replica is a reader that reads early and responds late. Every
+ * reported outcome and every vote is a bit that stays set, and may be received at any later time or never.
  *
- * Invariants: whoever says COMMITTED or ABORTED says what everyone else says (I2, I9); COMMITTED never meets a member
- * that has not voted or has aborted (I3), nor ABORTED one that has committed (I1); a terminal state never changes (I11).
+ * Invariants:
+ * - All parties that report COMMITTED or ABORTED agree (I2, I9).
+ * - COMMITTED never reaches a member that has not voted or has aborted (I3), and ABORTED never reaches one that has
+ *   committed (I1).
+ * - A terminal state never changes (I11).
  *
  * Mutants:
- * - M1 and M19 (G1), M2 (U1), M3 (L4), M17 (U2), M20 (G5), M26 (table 1.2), M34 (L3)
- * - U2_ORDER (U2): the applied state is read before the table
+ * - M1 and M19 (G1), M2 (U1), M3 (L4), M17 (U2), M20 (G5), M26 (table 1.2), M34 (L3).
+ * - U2_ORDER (U2): the applied state is read before the table.
  */
 
 #define LEADERS   3
@@ -31,7 +34,7 @@
 #define COMMITTED 2
 #define ABORTED   3
 
-/* The fact that apply answers with (G5). */
+/* The result that apply returns (G5). */
 #define NO_FACT        0
 #define FACT_APPLIED   1
 #define FACT_COMMITTED 2
@@ -56,21 +59,21 @@
 #define NO_RECORD   (2 * LEADERS)
 
 #ifdef M1
-#define FENCE true                  /* any term will do */
+#define FENCE true                  /* any term is accepted */
 #else
-#define FENCE (term == owner)       /* T.epoch is 0, and so is the owner of an absent T */
+#define FENCE (term == owner)       /* the owner of an absent T is its birth term, 0 */
 #endif
 
 byte state = ABSENT, owner;
-byte term;                          /* of the last applied entry, and of the next one unless a start-up entry comes */
+byte term;                          /* of the last applied entry, and of the next unless that is a startup entry */
 
-bool handed[2 * LEADERS];           /* the record was handed to the log */
+bool handed[2 * LEADERS];           /* the record was submitted to the log */
 bool decides[LEADERS];              /* END is DECIDE, else ABORTED */
-byte awaits[LEADERS] = NO_RECORD;   /* the record whose fact the leader waits for */
-byte fact[LEADERS];                 /* and the fact, once a copy of it is applied */
+byte awaits[LEADERS] = NO_RECORD;   /* the record whose result the leader waits for */
+byte fact[LEADERS];                 /* that result, once a copy of the record is applied */
 
 byte branch[MEMBERS];
-bool allYes[LEADERS];               /* this leader has got YES from every member */
+bool allYes[LEADERS];               /* this leader has received YES from every member */
 bool saidCommitted, saidAborted;
 
 bool inTable = true;                /* T is in the table object of term 0 */
@@ -98,7 +101,7 @@ inline apply() {
     fi
 }
 
-/* The log: start-up entries, and entries of whatever was handed over. */
+/* The log appends startup entries and submitted records. */
 active proctype Log() {
     byte r, answer;
     do
@@ -122,7 +125,7 @@ active proctype Log() {
 
 inline handOver(r) { handed[r] = true; awaits[t] = r }
 
-/* What the leader of term t does with the fact that stands (table 1.2). */
+/* The leader of term t handles the result from the log (table 1.2). */
 inline obey() {
     if
     :: fact[t] == FACT_COMMITTED -> sayCommitted(); drop()
@@ -130,11 +133,11 @@ inline obey() {
 #ifdef M20
     :: fact[t] == FACT_OWNED_BY -> sayAborted(); drop()
 #else
-    :: fact[t] == FACT_OWNED_BY             /* deposed for T: says nothing, and its table is replaced */
+    :: fact[t] == FACT_OWNED_BY             /* deposed: reports nothing, and its table is replaced */
 #endif
     fi
 }
-/* L7: T leaves the table of its birth when the applied state has the terminal fact. */
+/* L7: T leaves the table of its birth term when its outcome is applied. */
 inline drop() { inTable = inTable && t != 0 }
 
 /* The role of the leader of one term. It never notices that it is deposed: G1 must make it harmless. */
@@ -142,7 +145,7 @@ proctype Leader(byte t) {
     if
     :: t == 0
     :: t > 0 -> term == t;
-        /* take-over, from a state that has the start-up entry */
+        /* takeover, after the startup entry is applied */
         if
         :: atomic { state == ENROLLED -> handOver(CLAIM(t)) };              /* ADOPT */
             atomic {
@@ -153,7 +156,7 @@ proctype Leader(byte t) {
                 fi
             }
         :: goto aborting                    /* its deadline has passed; or a client aborts what is not known here */
-        :: goto over                        /* nothing, or a terminal fact: see Replica */
+        :: goto over                        /* T is absent or decided: see Replica */
         fi
     fi;
 
@@ -168,11 +171,11 @@ proctype Leader(byte t) {
     :: goto aborting
     od;
 
-    /* DECIDING: only the log answers (L4) */
+    /* DECIDING: only the log determines the outcome (L4) */
     if
     :: atomic { fact[t] != NO_FACT -> obey() }
 #ifdef M3
-    :: atomic { fact[t] == NO_FACT -> sayAborted() }                        /* its time is up */
+    :: atomic { fact[t] == NO_FACT -> sayAborted() }                        /* the deadline passes */
 #endif
     fi;
     goto over;
@@ -204,13 +207,13 @@ active proctype Replica() {
 }
 
 /*
- * U2 at the node that led term 0: the table object of that term, and then the applied state. It may be deposed by then;
- * once it has noticed, who asks gets another table, and this process has ended.
+ * U2 on the node that led term 0, which reads that term's table and then the applied state. It may already be deposed.
+ * Once it has noticed that, readers get another table and this process has ended.
  */
 active proctype BirthTable() {
 #ifdef M17
     if
-    :: inTable = false                      /* emptied in place instead, and asked all the same */
+    :: inTable = false                      /* cleared in place and still read */
     :: true
     fi;
 #endif
@@ -224,8 +227,8 @@ active proctype BirthTable() {
 }
 
 /*
- * A member prepares when any leader asks, and votes YES to each; a NO is as good as a leader's deadline. It obeys what
- * anyone says; alone it may only abort what it has not prepared.
+ * A member prepares at any leader's request and votes YES to each. A NO is equivalent to a leader's deadline. The
+ * member executes any reported outcome, and may abort on its own only before it has prepared.
  */
 proctype Participant(byte m) {
     do

@@ -1,20 +1,23 @@
 /*
- * One-phase commit with a fence: the one member of T decides, the log only says that it was asked. Leaders of the terms
- * 0, 1 and 2; the member restarts between two calls, and may have prepared early, its vote lost.
+ * Models one-phase commit with fencing. The only member of transaction T decides, and the log only records the
+ * delegation. There are leaders of terms 0, 1 and 2. The member may restart between two calls, and may have prepared
+ * early with its vote lost.
  *
- * Rules: 1.5 (Leader), the take-over row "ONE_PHASE without result" of 1.3 (Leader), L4, L6, U1 and U3 (Replica), L8
- * for one phase, P4, and the columns COMMIT_ONE_PHASE, INQUIRE, Deadline and Restart of 1.7 (Participant).
+ * Rules: 1.5 (Leader), the row "ONE_PHASE without a result" of table 1.3 (Leader), L4, L6, U1 and U3 (Replica), L8 for
+ * one-phase commit, P4, and the columns COMMIT_ONE_PHASE and INQUIRE of table 1.7 with deadlines and restarts
+ * (Participant).
  *
- * The log is reduced as in intent-log.pml. Messages and answers are bits that stay set: lost, late and repeated at will.
- * The resource is XA or TCC: its commit and its fact F2 are one atomic write.
+ * Scope: the log is reduced as in intent-log.pml. Messages and replies are bits that stay set, so they may be lost,
+ * delayed and duplicated. The resource is XA or TCC, and writes its commit and the fact F2 atomically.
  *
- * Invariants: what anyone says of T is what the member's database holds, and it never holds both (I1, I2, I6); what is
- * committed is the branch that worked, not a later one with half of the work (I21).
+ * Invariants:
+ * - Every reported outcome matches the member's database, which never holds both outcomes (I1, I2, I6).
+ * - The committed branch is the one that did the work, not a later one with part of it (I21).
  *
  * Mutants:
- * - M14 (table 1.3), M24 (L8), M29 (1.5)
- * - NO_FENCE (table 1.3): INQUIRE does not write F3, and "not voted" is read as aborted
- * - EARLY (L6): COMMIT_ONE_PHASE is sent before ONE_PHASE is applied
+ * - M14 (table 1.3), M24 (L8), M29 (1.5).
+ * - NO_FENCE (table 1.3): INQUIRE does not write F3, and NOT_VOTED is treated as aborted.
+ * - EARLY (L6): COMMIT_ONE_PHASE is sent before ONE_PHASE is applied.
  */
 
 /* What the applied state holds of T. */
@@ -28,22 +31,22 @@
 #define WORKING   1
 #define PREPARED  2
 
-/* What the member has answered, as bits. */
+/* The member's replies, as a bit set. */
 #define SAID_COMMITTED 1
 #define SAID_ABORTED   2
 #define SAID_PREPARED  4
 #define SAID_NOT_VOTED 8
 
 byte state = ABSENT, term;
-bool handed;                    /* ONE_PHASE was handed to the log */
+bool handed;                    /* ONE_PHASE was submitted to the log */
 bool sent;                      /* COMMIT_ONE_PHASE with token 1 was sent */
 bool asked;                     /* INQUIRE was sent */
-bool resultCommitted, resultAborted;    /* ONE_PHASE_RESULT was handed to the log */
-bool saidCommitted, saidAborted;        /* by the coordinator, to anyone */
+bool resultCommitted, resultAborted;    /* ONE_PHASE_RESULT was submitted to the log */
+bool saidCommitted, saidAborted;        /* reported by the coordinator to anyone */
 
 byte branch = WORKING, token = 1, answers;
 bool f2, f3;
-bool effect;                    /* the work is in the database for good: what the facts should tell */
+bool effect;                    /* the work is committed, which the facts must reflect */
 
 inline sayCommitted() { saidCommitted = true; assert(effect) }
 inline sayAborted()   { saidAborted = true;   assert(!effect) }
@@ -66,7 +69,7 @@ proctype Leader(byte t) {
         :: atomic { sayAborted(); goto over }           /* not dispatched: from memory */
         fi;
 #ifndef EARLY
-        state != ABSENT;                                /* L6; if the record is lost, it says nothing, ever (L4) */
+        state != ABSENT;                                /* L6; if the record is lost, it never reports (L4) */
 #endif
         sent = true
     :: t > 0 ->
@@ -76,7 +79,7 @@ proctype Leader(byte t) {
 #endif
         asked = true
     fi;
-    /* p is the authority; no answer: ask again */
+    /* the member decides; the leader retries until it replies */
     if
     :: atomic { (answers & SAID_COMMITTED) != 0 -> sayCommitted(); resultCommitted = true }
     :: atomic { (answers & SAID_ABORTED) != 0 -> sayAborted(); resultAborted = true }
@@ -111,7 +114,7 @@ inline commitBranch() {
 #endif
 }
 
-/* Rolls back what lives, writes F3: the key is free then, unless F2 has it. */
+/* Rolls back the live branch and writes F3. The key is then free unless F2 holds it. */
 inline rollBackAndSayAborted() { branch = NONE; f3 = true; answer(SAID_ABORTED) }
 
 inline onCommitOnePhase() {
@@ -127,7 +130,7 @@ inline onCommitOnePhase() {
 #endif
         if
         :: commitBranch(); answer(SAID_COMMITTED)
-        :: commitBranch()                               /* but an error, or silence: the facts will tell (P4) */
+        :: commitBranch()                               /* with an error or no reply: the facts decide (P4) */
         :: rollBackAndSayAborted()                      /* an error, and no F2: F3 could be written */
         fi
     fi
@@ -155,9 +158,9 @@ active proctype Participant() {
     :: atomic { branch == WORKING -> branch = NONE }                            /* a restart */
     :: atomic { branch == PREPARED -> token = 0 }                               /* a restart: F1 without its token */
     :: atomic { branch == NONE && !f2 && !f3 && token == 1 -> branch = WORKING; token = 2 }     /* a late call */
-    /* a look-up of the prepared branch */
+    /* the prepared branch looks up the outcome */
     :: atomic { branch == PREPARED && saidAborted -> branch = NONE; f3 = true }
-    :: atomic { branch == PREPARED && saidCommitted -> assert(false) }          /* it alone can make that true */
+    :: atomic { branch == PREPARED && saidCommitted -> assert(false) }          /* only the member can commit T */
     od
 }
 

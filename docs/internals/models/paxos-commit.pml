@@ -1,24 +1,26 @@
 /*
- * Paxos Commit with a registrar: one transaction T, three acceptors, instance r0 (the members) and one instance for each
- * member. The leader of T's birth term collects at ballot 0 for as long as it likes, deposed or not; each higher ballot
- * belongs to one replica, any of which may start at any time, the leader too when it wants to abort.
- * -DMEMBERS and -DBALLOTS set the size: 2 and 2, 1 and 3.
+ * Models Paxos Commit with a registrar. There is one transaction T with three acceptors, the instance r0 for the member
+ * list, and one instance per member. The leader of the birth term collects votes at ballot 0 indefinitely, even if it
+ * is deposed. Each higher ballot belongs to one replica and may start at any time. The leader also uses one to abort.
+ * -DMEMBERS and -DBALLOTS set the size: 2 and 2, or 1 and 3.
  *
- * Rules: 3.1 (Acceptor), 3.2 and Q8 (Leader), 3.3 (Recoverer), Q3 and Q4 (Reader), Q5 (vote), Q7, L7 and U2 for
+ * Rules: 3.1 (Acceptor), 3.2 and Q8 (Leader), 3.3 (Recoverer), Q3 and Q4 (Reader), Q5 (takeVote), Q7, and L7 and U2 for
  * PAXOS_COMMIT (Reader).
  *
- * Messages: a vote, a proposal and a report stay and may be heard by anyone at any later time, or never. A vote comes
- * from its member or through the leader: the same message. Promise and report are one step, as an acceptor that has
- * promised a ballot takes no lower one. Acceptors are durable before they answer.
+ * Scope: any party may receive a vote, proposal or report at any later time, or never. A direct vote and a relayed vote
+ * are the same message. Promising and reporting are one step, because an acceptor that has promised a ballot accepts no
+ * lower one. Acceptors persist their state before they reply. An observer that sees every acceptance determines what is
+ * chosen.
  *
- * Invariants: an instance chooses one value (I17), and whoever says COMMITTED or ABORTED says what all others say (I2,
- * Q3); COMMITTED only when every member is prepared (I3). What is chosen is counted by an observer that sees every
- * acceptance.
+ * Invariants:
+ * - Each instance chooses one value (I17).
+ * - All parties that report COMMITTED or ABORTED agree (I2, Q3).
+ * - COMMITTED is reported only if every member is prepared (I3).
  *
  * Mutants:
- * - M11 and M12 (3.3), M13 (Q1), M21 (Q5), M27 (Q8)
- * - EARLY_LEAVE (L7): a transaction leaves the table before LEARNED is applied
- * - U1_TOO (Q4): U1 answers for PAXOS_COMMIT
+ * - M11 and M12 (3.3), M13 (Q1), M21 (Q5), M27 (Q8).
+ * - EARLY_LEAVE (L7): a transaction leaves the table before LEARNED is applied.
+ * - U1_TOO (Q4): U1 is also used for PAXOS_COMMIT.
  */
 
 #ifndef MEMBERS
@@ -118,11 +120,11 @@ proctype Acceptor(byte a) {
     :: atomic { TAKES(a, 2) -> take(a, 2) }
 #endif
 #ifdef M21
-    :: atomic { prepareSent && TAKES_VOTE(a, 0) -> takeVote(a, 0, STOP) }       /* a NO or a time-out, relayed */
+    :: atomic { prepareSent && TAKES_VOTE(a, 0) -> takeVote(a, 0, STOP) }       /* a relayed NO or timeout */
 #endif
 #ifdef M13
     :: atomic {
-        a == 0 && !forgot -> forgot = true; promised[a] = 0;                    /* what it had was not on its disk */
+        a == 0 && !forgot -> forgot = true; promised[a] = 0;                    /* its state was not persisted */
         do
         :: i < INSTANCES -> cell[a * INSTANCES + i] = NOTHING; i++
         :: else -> break
@@ -141,7 +143,7 @@ proctype Member(byte p) {
     fi
 }
 
-/* 3.2. All that it does after PREPARE is to count; its aborts are a ballot of their own (Q8), see Recoverer. */
+/* 3.2. After PREPARE the leader only counts votes. It aborts with a separate ballot (Q8): see Recoverer. */
 active proctype Leader() {
     if
     :: prepareSent = true
@@ -150,7 +152,7 @@ active proctype Leader() {
     if
     :: atomic { BY_MAJORITY(0, 0, GO) && BY_MAJORITY(0, 1, GO) && BY_MAJORITY(0, MEMBERS, GO) -> sayCommitted() }
 #ifdef EARLY_LEAVE
-        ; inTable = false                                                       /* LEARNED is on its way */
+        ; inTable = false                                                       /* LEARNED is in flight */
 #endif
 #ifdef M21
     :: atomic { BY_MAJORITY(0, 1, STOP) -> sayAborted() }
@@ -172,7 +174,7 @@ proctype Recoverer(byte b) {
     byte a, i;
     byte best[INSTANCES];
 
-    /* (1) and (2): 1a, 1b */
+    /* step 1: phases 1a and 1b */
     do
     :: MAJORITY(heard[b]) -> break
     :: heard[b] != 7 ->
@@ -198,7 +200,7 @@ proctype Recoverer(byte b) {
             a = 0
         }
     od;
-    /* (3): 2a */
+    /* step 2: the proposal for phase 2a */
     atomic {
         if
 #ifdef M11
@@ -226,13 +228,13 @@ proctype Recoverer(byte b) {
         od;
         i = 0
     };
-    /* (4): it is known when a majority has accepted */
+    /* step 3: the outcome is known when a majority has accepted */
     if
     :: atomic { ACCEPTED(b) && GOES(b) -> sayCommitted() }
     :: atomic { ACCEPTED(b) && !GOES(b) -> sayAborted() }
     fi
 }
-/* LEARNED, proposed by who knows; and status answers of any replica, the leader of the birth term among them. */
+/* Any party that knows the outcome writes LEARNED. Any replica, including the birth leader, serves queries. */
 active proctype Reader() {
     do
     :: atomic { saidCommitted && prepareSent -> assert(learned != STOP); learned = GO }

@@ -1,23 +1,26 @@
 /*
- * One reader beside the thread that applies: the order of their reads and writes (section 0, GroupState). T has birth
- * term 0; it is enrolled, committed, acknowledged and forgotten, or not, before a later term begins; its birth leader
- * lets it leave the table when the outcome is applied.
+ * Models the order of reads and writes between one reader and the thread that applies log records (section 0,
+ * GroupState). Transaction T has birth term 0. Before a later term begins, T may be enrolled, committed, acknowledged
+ * and forgotten. The leader of the birth term removes T from its table once the outcome is applied.
  *
- * Rules: "readers read in the order lastTerm, open record, outcome, horizon" (Reader), "apply writes the outcome before
- * it removes the open record, the horizon before it deletes outcomes; lastTerm only after all earlier entries are
- * visible" (Apply), U1, U2 (Reader, a reader at the birth leader reads the table first), U4.
+ * Rules: U1, U2, U4 and these orders:
+ * - Reader reads the last term, the open transaction, the outcome and the horizon, in that order. On the leader of the
+ *   birth term, it reads the table first.
+ * - Apply stores the outcome before it removes the open transaction, and advances the horizon before it deletes
+ *   outcomes. It advances the last term only after all earlier entries are visible.
  *
- * Each read and each write is one step, seen by all at once.
+ * Scope: each read and each write is one step that is immediately visible to all threads.
  *
- * Invariants: ABORTED is answered only if T is never committed, before or after (I9); a commit that is not forgotten
- * yet is never EXPIRED.
+ * Invariants:
+ * - ABORTED is reported only if T never commits, earlier or later (I9).
+ * - A commit that is not forgotten yet is never reported as EXPIRED.
  *
  * Mutants:
- * - STATE_BEFORE_TABLE (U2): the applied state is read before the table
+ * - STATE_BEFORE_TABLE (U2): the applied state is read before the table.
  * - TERM_LAST, TERM_EARLY (U1): the last term is read after the records, or advanced before earlier entries are
- *   visible
- * - OPEN_FIRST, OPEN_LAST (U3): the open record is removed before the outcome is written, or read after it
- * - OUTCOME_FIRST, HORIZON_FIRST (U4): the outcome is deleted before the horizon is written, or read after it
+ *   visible.
+ * - OPEN_FIRST, OPEN_LAST (U3): the open transaction is removed before the outcome is stored, or read after it.
+ * - OUTCOME_FIRST, HORIZON_FIRST (U4): the outcome is deleted before the horizon advances, or read after it.
  */
 
 #define ABSENT    0
@@ -27,14 +30,14 @@
 byte open, outcome, lastTerm;
 bool horizon;                   /* it covers T */
 bool table = true;              /* T is in the table of its birth leader */
-bool committed, forgotten;      /* what the log has come to */
+bool committed, forgotten;      /* the actual state of the log */
 bool answeredAborted, answeredExpired;
 
 inline startTerm() { lastTerm = 1 }
 
 active proctype Apply() {
 #ifdef TERM_EARLY
-    startTerm();                /* told by the engine at once, beside the queue */
+    startTerm();                /* Raft reports the term immediately, bypassing the queue */
 #endif
     if
     :: true                     /* nothing of T is in the log */
@@ -72,7 +75,7 @@ active proctype Apply() {
     assert(!answeredExpired || forgotten)
 }
 
-/* One answer, of the birth leader or of another replica. */
+/* One query, on the birth leader or on another replica. */
 active proctype Reader() {
     bool inTable = true, covered;
     byte seenOpen, seenOutcome, seenTerm;

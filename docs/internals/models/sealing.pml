@@ -1,38 +1,41 @@
 /*
- * Sealing before FORGET (Q6): a transaction T of PAXOS_COMMIT that only acceptors know, under a horizon that passes it.
- * Its member has voted, its leader is gone. The leaders of the terms 1 and 2 want to forget; another replica recovers T
- * at the same time, and is in the middle of its ballot when acceptors are sealed.
+ * Models sealing before FORGET (Q6). The horizon is about to pass a PAXOS_COMMIT transaction T that only the acceptors
+ * know. Its member has voted and its leader has failed. The leaders of terms 1 and 2 both try to forget it. Another
+ * replica recovers T concurrently, and is in the middle of its ballot when the acceptors are sealed.
  *
- * One instance stands for r0 and the member. Ballots: 0 the vote, 1 the leader of term 1, 2 the other replica, 3 the
- * leader of term 2; or, with OVERTAKING, 1 the other replica, 3 the leader of term 1, which was deposed and does not
- * know, 2 and, where that is refused, 4 the leader of term 2. A leader seals and recovers with the same ballot.
+ * Scope: one Paxos instance represents both r0 and the member. A leader seals and recovers with the same ballot. Ballot
+ * 0 is the vote, 1 belongs to the leader of term 1, 2 to the other replica, and 3 to the leader of term 2. With
+ * OVERTAKING, ballot 1 belongs to the other replica and 3 to the leader of term 1, which does not know that it is
+ * deposed. The leader of term 2 then uses ballot 2, and 4 if that is rejected.
  *
- * Rules: Q6 (seal, Sealer), the fence of FORGET (Sealer), 3.1 (Acceptor), 3.3 (recover), LEARNED only above the
- * horizon (learn); what is LEARNED counts as acknowledged by its member. Where Q6 leaves room this is what holds:
- *   - what an acceptor holds of T, and reports, is a vote, an accepted value or a bare promise;
- *   - a seal is refused where more is promised than its ballot, and where a leader of a later term has sealed;
- *   - a sealed acceptor refuses every vote, promises nothing but the ballot of its seal, to the leader that has heard of
- *     T elsewhere and must recover it before it forgets, and accepts nothing below that;
- *   - an acceptor drops what it holds of T when its own replica has applied FORGET, and is sealed from then on, also
- *     if no leader had asked it;
- *   - FORGET is judged by its entry's term: only the leader that sealed in that term may forget.
+ * Rules: Q6 (askToSeal, Sealer), the fencing of FORGET (Sealer), 3.1 (Acceptor), 3.3 (collect), and LEARNED only above
+ * the horizon (learn). A LEARNED transaction counts as acknowledged by its member. The model refines Q6 as follows:
+ * - An acceptor reports T if it holds a vote, an accepted value or only a promise for it.
+ * - A seal is rejected if a higher ballot is promised, or if a leader of a later term has sealed.
+ * - A sealed acceptor rejects every vote, promises only the ballot of its seal, and accepts nothing below it. That
+ *   ballot lets the leader recover T if another acceptor reported it.
+ * - An acceptor deletes its state for T once its own replica has applied FORGET. It is sealed from then on, even if no
+ *   leader sealed it.
+ * - FORGET is checked against the term of its entry, so only the leader that sealed in that term may forget.
  *
- * Invariants: what is forgotten is no commit but one that was LEARNED, and it never becomes one later (I13); what is
- * LEARNED is what is chosen (Q3). When nothing moves any more, the last leader has forgotten: a horizon is never blocked
- * by its own seals.
+ * Invariants:
+ * - A forgotten transaction is committed only if it was LEARNED, and never becomes committed later (I13).
+ * - The LEARNED outcome is the chosen one (Q3).
+ * - In every end state, the last leader has forgotten T. Seals never block the horizon permanently.
  *
  * Mutants:
- * - M22
- * - ASK_ONLY: acceptors report and are not sealed
- * - BARE_PROMISE: a seal takes back a higher promise, and transactions for which there is only a promise are not
- *   reported (either of the two is enough)
- * - ANY_SEAL (`OVERTAKING`): an acceptor that a later leader has sealed takes the seal of an earlier one. That one is
- *   told of a vote which came after the later leader had asked, and commits what is being forgotten
- * - ANY_BALLOT, REFUSE_ALL: a sealed acceptor promises other ballots than that of its seal, or none at all, which
- *   blocks the horizon for ever
- * - LATE_2A: it takes 2a below the ballot of its seal
- * - DROP_UNSEALED: it drops its records under a horizon that it was not sealed for
- * - UNFENCED: a FORGET may be retried in another leader's term
+ * - M22 (Q6): the leader forgets without sealing.
+ * - ASK_ONLY: acceptors report their transactions but are not sealed.
+ * - BARE_PROMISE: a seal overrides a higher promise, and transactions with only a promise are not reported. Either of
+ *   the two safeguards is sufficient.
+ * - ANY_SEAL (with OVERTAKING): an acceptor that a later leader has sealed accepts the seal of an earlier one. The
+ *   earlier leader learns of a vote that arrived after the later leader's request, and commits a transaction that is
+ *   being forgotten.
+ * - ANY_BALLOT: a sealed acceptor promises ballots other than that of its seal.
+ * - REFUSE_ALL: a sealed acceptor promises no ballot, which blocks the horizon permanently.
+ * - LATE_2A: a sealed acceptor accepts phase 2a below the ballot of its seal.
+ * - DROP_UNSEALED: an acceptor deletes its records below a horizon without becoming sealed.
+ * - UNFENCED: a FORGET may be retried in another leader's term.
  */
 
 #define ACCEPTORS   3
@@ -47,9 +50,9 @@
 #define BALLOT(c)   ((c) / 3)
 #define VALUE(c)    ((c) % 3)
 
-#define BY_HORIZON  5       /* a seal that is no leader's: above all ballots */
+#define BY_HORIZON  5       /* the seal that the horizon implies, above all ballots */
 #ifdef OVERTAKING
-#define OTHER        1      /* the ballot of the replica that is no leader */
+#define OTHER        1      /* the ballot of the replica that is not a leader */
 #define FIRST_OF(t)  (t == 1 -> 3 : 2)
 #define NEXT_OF(b)   (b == 2 -> 4 : b)
 #else
@@ -103,7 +106,7 @@ inline accept(a, b, v) {
 #endif
 #define TAKES(a, b) (MAY_TAKE(a, b) && proposed[b] != NO_VALUE && promised[a] <= b && BALLOT(cell[a]) < b)
 
-/* Acceptors are numbered by the order in which the vote reaches them: nothing else tells them apart. */
+/* Acceptors are symmetric, so they are numbered in the order in which the vote reaches them. */
 #define HAS_VOTE_BEFORE(a) (a == 0 || (accepted[AT(0, GO)] & (1 << (a - 1))) != 0)
 
 proctype Acceptor(byte a) {
@@ -182,7 +185,7 @@ inline askToSeal(a) {
 #endif
 }
 
-/* The leader of term t: seals a majority, recovers what it is told of, forgets. */
+/* The leader of term t seals a majority, recovers T if it is reported, and forgets it. */
 proctype Sealer(byte t) {
     byte ballot = FIRST_OF(t);
     byte sealed, heard, best;

@@ -1,34 +1,37 @@
 /*
- * Three-phase commit with the decision in the log, and its cooperative termination: four participants, two leaders that
- * overlap. The leader of term 0 freezes J0 = {0, 1, 3}; it is deposed, a later commit request names J1 = {0, 1, 2} to the
- * leader of term 1. So whatever J decides, one participant that another leader has asked stands outside.
+ * Models three-phase commit with the decision in the log, and its cooperative termination protocol. There are four
+ * participants and two overlapping leaders. The leader of term 0 freezes J0 = {0, 1, 3} and is deposed. A later commit
+ * request gives the leader of term 1 the list J1 = {0, 1, 2}. Whichever list is decided, one participant that received
+ * PREPARE from the other leader is not a member.
  *
- * Rules: section 2 (Coordinator, Participant), section 4 with T2, T3 and T4 (ask, hear), P6 (onPrepare), L2 for what
- * replicas tell (hearReplica), the volatile J of the row PREPARED of 1.7 (restart), F3 and F4 of 1.7.
+ * Rules: section 2 (Coordinator, Participant), section 4 with T2, T3 and T4 (ask, hear), P6 (onPrepare), L2 for
+ * outcomes that replicas report (Participant), the loss of J when a PREPARED branch restarts, and F3 and F4 of 1.7.
  *
- * The decision is one cell, with the owner that G1 compares: intent-log.pml shows that the log and its readers behave
- * like one. Messages come late, repeatedly or never. A question to a peer and its answer are two steps. A participant
- * asks peers, and a pre-committed one commits alone, whether replicas are reachable or not: more than the rules allow.
- * One participant at a time may be cut off from the others, one may restart; the coordinator may die for ever. When all
- * have committed, the horizon passes, facts are dropped, and one database may come back from a backup, prepared.
+ * Scope: the decision is one variable, together with the owner that G1 checks; intent-log.pml shows that the log and
+ * its readers behave that way. Messages may be delayed, duplicated or lost. A peer query and its reply are two steps. A
+ * participant queries peers, and a pre-committed one commits on its own, even if replicas are reachable. That is more
+ * than the rules allow. One participant at a time may be partitioned from the others, one may restart, and the
+ * coordinator may fail permanently. After all members have committed, the horizon passes and the facts are deleted. One
+ * database may then be restored from a backup with its branch prepared.
  *
- * Invariants: only a member of the decided J commits, and only when DECIDE is applied; no member of it aborts, before or
- * after (I1, I2). Claim finish: when the coordinator is dead for ever, nobody stays pre-committed, and nobody stays
- * prepared who knows its peers and can reach one that is pre-committed, finished or has not voted.
+ * Invariants:
+ * - Only a member of the decided J commits, and only after DECIDE is applied. No member of that J ever aborts (I1, I2).
+ * - Liveness (FINISH): after the coordinator has failed permanently, no participant stays pre-committed. No participant
+ *   stays prepared if it knows its peers and can reach one that is pre-committed, finished or has not voted.
  *
  * Mutants:
- * - M6 (section 2), M7 (T2)
- * - T3: EXPIRED is read as ABORTED
- * - T4: a peer's COMMITTED counts for a caller outside J
- * - EARLY (section 2): PRE_COMMIT is sent before DECIDE is applied
- * - NO_F3 (section 4): a peer that has not voted says ABORTED and writes nothing
- * - TERM_LOST (P6): the term in which a prepared branch has voted is lost in a restart. A late PREPARE of an older
- *   leader then names other peers, and one of these truly says ABORTED
- * - STALE_ANSWER (section 4): the same without a restart: a peer's answer counts although another leader has named
- *   other members since the question
- * - RETRIED (L5, G1): a deposed leader's DECIDE, retried by the next one, passes the fence after ADOPT
- * - NO_COMMIT_ALONE (section 2, `FINISH`): a pre-committed participant waits for COMMIT
- * - COMMIT_WITHOUT_F4 (F4, `FINISH`): COMMIT to a prepared participant skips F4, and with it J
+ * - M6 (section 2), M7 (T2).
+ * - T3: EXPIRED is treated as ABORTED.
+ * - T4: a peer's COMMITTED counts for a participant outside J.
+ * - EARLY (section 2): PRE_COMMIT is sent before DECIDE is applied.
+ * - NO_F3 (section 4): a peer that has not voted replies ABORTED without writing a tombstone.
+ * - TERM_LOST (P6): a restart loses the term in which a prepared branch voted. A late PREPARE from an earlier leader
+ *   then lists other peers, one of which correctly replies ABORTED.
+ * - STALE_ANSWER (section 4): the same without a restart. A peer's reply counts although another leader has listed
+ *   other members since the query.
+ * - RETRIED (L5, G1): the next leader retries a deposed leader's DECIDE, which passes the fence after ADOPT.
+ * - NO_COMMIT_ALONE (section 2, with FINISH): a pre-committed participant waits for COMMIT.
+ * - COMMIT_WITHOUT_F4 (F4, with FINISH): COMMIT to a prepared participant skips F4, so J is not persisted.
  */
 
 #define PARTICIPANTS 4
@@ -49,11 +52,11 @@
 /* The decision: 0 none, 1 and 2 COMMIT with J0 or J1. */
 #define ABORT     3
 
-/* A peer's answer on its way: 0 none, 1 and 2 COMMITTED or PRE_COMMITTED with J0 or J1, 3 ABORTED. */
+/* A peer's reply in flight: 0 none, 1 and 2 COMMITTED or PRE_COMMITTED with J0 or J1, 3 ABORTED. */
 
 byte decision, owner = 1;       /* the owner as the number of its leader's J */
-bool dead;                      /* no leader and no replica answers any more */
-byte cut = NOBODY;              /* who is cut off from all peers */
+bool dead;                      /* all leaders and replicas have failed */
+byte cut = NOBODY;              /* the participant that is partitioned from all peers */
 byte restarts, restored;
 
 byte branch[PARTICIPANTS];
@@ -69,11 +72,11 @@ bool yes[8];                    /* by (number of J - 1) * 4 + participant */
 #define ENDED(k)       (branch[k] == COMMITTED || branch[k] == FORGOTTEN)
 #define PASSED         (restored > 0 || (DECIDED && ENDED(0) && ENDED(1) && ENDED(THIRD(decision))))
 
-/* What M7 looks at: all peers that can be reached are prepared, and there is one. */
+/* The condition of M7: all reachable peers are prepared. */
 #define UNCERTAIN(i, k) (!REACHES(i, k) || !IN(k, peers[i]) || branch[k] == PREPARED)
 #define ALL_UNCERTAIN(i) (UNCERTAIN(i, 0) && UNCERTAIN(i, 1) && UNCERTAIN(i, 2) && UNCERTAIN(i, 3))
 
-/* Who asks k gets an answer that is a fact. */
+/* A query to k returns a definite outcome. */
 #ifdef T3
 #define KNOWS(k)       (branch[k] != PREPARED)
 #else
@@ -107,7 +110,7 @@ active proctype Coordinator() {
 #ifdef RETRIED
     :: atomic { !dead && decision == 0 && owner == 2 && ALL_YES(1) -> decide(1) }       /* through the leader of term 1 */
 #endif
-    :: atomic { !dead && decision == 0 && owner == 1 -> owner = 2 }             /* take-over and ADOPT */
+    :: atomic { !dead && decision == 0 && owner == 1 -> owner = 2 }             /* takeover and ADOPT */
     :: atomic { !dead && decision == 0 -> decision = ABORT }                    /* ABORTED, or dead by the fence */
     :: !dead && cut == NOBODY -> select(cut : 0 .. PARTICIPANTS - 1)
     :: !dead && cut != NOBODY -> cut = NOBODY
@@ -125,22 +128,22 @@ inline onPrepare(i, j) {
     if
     :: branch[i] == PREPARED ->
 #ifndef STALE_ANSWER
-        answer[i] = (peers[i] == j -> answer[i] : 0);       /* what was asked of other peers counts no more */
+        answer[i] = (peers[i] == j -> answer[i] : 0);       /* replies from the previous peers no longer count */
 #endif
         peers[i] = j; seen[i] = j
     :: else
     fi
 }
 
-/* Participant i asks its peer k. */
+/* Participant i queries its peer k. */
 inline ask(i, k) {
     if
     :: branch[k] == WORKING ->
 #ifndef NO_F3
-        abort(k);                                                               /* it can vote YES no more */
+        abort(k);                                                               /* it can no longer vote YES */
 #endif
         answer[i] = 3
-    :: branch[k] == PRE || branch[k] == COMMITTED -> answer[i] = peers[k]       /* 0 if it has no J to tell */
+    :: branch[k] == PRE || branch[k] == COMMITTED -> answer[i] = peers[k]       /* 0 if it does not know J */
     :: branch[k] == ABORTED -> answer[i] = 3
 #ifdef T3
     :: branch[k] == FORGOTTEN -> answer[i] = 3
@@ -179,13 +182,13 @@ proctype Participant(byte i) {
     :: atomic { IN(i, 2) && owner == 2 && branch[i] <= PREPARED && (peers[i] != 2 || !YES(2, i)) -> onPrepare(i, 2) }
     :: atomic { !dead && branch[i] == PREPARED && PRE_COMMIT_SENT(1) && IN(i, 1) -> preCommit(i, 1) }
     :: atomic { !dead && branch[i] == PREPARED && PRE_COMMIT_SENT(2) && IN(i, 2) -> preCommit(i, 2) }
-    /* ABORT of a leader; COMMIT, or the answer of a replica, to who is outside */
+    /* ABORT from a leader; or COMMIT, or a lookup result, for a participant outside J */
     :: atomic { !dead && branch[i] <= PREPARED && decision == ABORT -> abort(i) }
     :: atomic { !dead && branch[i] <= PREPARED && DECIDED && !IN(i, decision) -> abort(i) }
 #ifdef COMMIT_WITHOUT_F4
     :: atomic { !dead && branch[i] == PREPARED && DECIDED && IN(i, decision) -> commit(i); peers[i] = 0 }
 #endif
-    /* alone */
+    /* without a coordinator */
     :: atomic { branch[i] == WORKING -> abort(i) }
     :: atomic { branch[i] == PRE && MAY_COMMIT_ALONE -> commit(i) }
 #ifdef M6
@@ -227,7 +230,7 @@ init {
 #define STUCK(i)        (branch[i] == PRE || (branch[i] == PREPARED && peers[i] != 0 && CAN_FINISH(i)))
 #define SOMEONE_STUCK   (dead && (STUCK(0) || STUCK(1) || STUCK(2) || STUCK(3)))
 
-never {                         /* from some point on, someone is stuck for ever */
+never {                         /* eventually a participant is permanently stuck */
     do
     :: true
     :: SOMEONE_STUCK -> goto accept

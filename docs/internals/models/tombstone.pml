@@ -1,20 +1,22 @@
 /*
- * The tombstone of the SDK: one branch of an aborted transaction in one database that two instances of a service use.
- * Instance A works, prepares, and may crash; ABORT goes to any instance, here to A and to B at once.
+ * Models the SDK's tombstone for one branch of an aborted transaction, in a database that two instances of a service
+ * share. Instance A works, prepares, and may crash. ABORT may go to any instance, and here goes to both A and B.
  *
- * Rules: P1 (Prepare), P2 (Abort), P3 (Work), the rows NOT_VOTED, WORKING and ABORTED of the table of 1.7.
+ * Rules: P1 (Prepare), P2 (Abort), P3 (Work), and the rows NOT_VOTED, WORKING and ABORTED of table 1.7.
  *
- * The row of the branch is one key: F2 is inserted by the branch when it first works, uncommitted and locked until the
- * branch ends; F3 is inserted by a local transaction, which waits for that lock or times out. A prepared branch keeps
- * its lock, outlives its connection, and any connection may roll it back by its name; a branch that is not prepared is
- * known only to its connection, to others it is XAER_NOTA.
+ * Scope: F2 and F3 share one key. The branch inserts F2 with its first work, and the row stays uncommitted and locked
+ * until the branch ends. A local transaction inserts F3, and waits for that lock or times out. A prepared branch keeps
+ * its lock and outlives its connection, and any connection can roll it back by its id. An unprepared branch is visible
+ * only to its own connection; others get XAER_NOTA.
  *
- * Invariants: once an abort or a NO is told, nothing is prepared, now or ever, and no YES is told (I12); F2 never
- * becomes visible. And both handlers end, whatever the other does: no state without a way to the end.
+ * Invariants:
+ * - After an abort is acknowledged or NO is sent, no branch is ever prepared and no YES is sent (I12).
+ * - F2 never becomes visible.
+ * - Both ABORT handlers can terminate from every state, whatever the other one does.
  *
  * Mutants:
- * - M8 (P2), M39 (P3)
- * - WRONG_ORDER (P2): the tombstone is tried before the roll-back, and not again
+ * - M8 (P2), M39 (P3).
+ * - WRONG_ORDER (P2): the tombstone is attempted before the rollback and is not retried.
  */
 
 /* The key of the branch's row. */
@@ -32,30 +34,30 @@
 
 byte key = FREE, branch = NONE;
 bool hasRow;            /* the live or prepared branch has inserted F2 */
-bool told;              /* an abort was acknowledged or a NO said */
+bool told;              /* an abort was acknowledged or NO was sent */
 byte crashes, works;
 
-/* The branch's end, by commit of nothing or by roll-back: its row and its lock go with it. */
+/* Ends the branch without effect, which removes its row and releases its lock. */
 inline rollBack() {
     branch = NONE;
     key = (hasRow -> FREE : key);
     hasRow = false
 }
 
-/* F3 in its own local transaction: done when it stands, by this or another hand. */
+/* Inserts F3 in a separate local transaction. Succeeds if the tombstone exists afterwards. */
 inline insertTombstone(done) {
     atomic {
         if
         :: key == FREE -> key = TOMBSTONE; done = true
         :: key == TOMBSTONE -> done = true      /* duplicate key */
-        :: key == HELD -> done = false          /* lock time-out */
+        :: key == HELD -> done = false          /* lock timeout */
         fi
     }
 }
 
 inline tell() { atomic { told = true; assert(branch != PREPARED) } }
 
-/* The business calls and their late copies: a branch begins with its row (P3). */
+/* Business calls and their late duplicates. A branch begins by inserting its row (P3). */
 active proctype Work() {
 end:
     do
@@ -75,7 +77,7 @@ end:
     od
 }
 
-/* PREPARE and its late copies, at instance A. */
+/* PREPARE and its late duplicates, at instance A. */
 active proctype Prepare() {
     bool done;
     byte copies;
@@ -84,12 +86,12 @@ active proctype Prepare() {
         if
         :: branch == NONE ->                    /* NOT_VOTED or ABORTED: F3, then NO */
 #ifdef M8
-            skip                                /* nothing stays of it */
+            skip                                /* no tombstone is written */
 #else
             insertTombstone(done);
             if
             :: done -> tell()
-            :: else                             /* a branch has come meanwhile: no reply */
+            :: else                             /* a branch has started meanwhile: no reply */
             fi
 #endif
         :: branch == LIVE ->
@@ -98,15 +100,15 @@ active proctype Prepare() {
                 branch == LIVE -> branch = PREPARED;
                 assert(!told)                   /* P1: YES, when prepare has returned */
                }
-            :: branch != LIVE                   /* it has gone meanwhile: no reply */
+            :: branch != LIVE                   /* the branch has ended meanwhile: no reply */
             fi
-        :: branch == PREPARED                   /* repeats YES: true when it looked, if late when it is heard */
+        :: branch == PREPARED                   /* resends YES, which may be outdated on arrival */
         fi
     :: break
     od
 }
 
-/* P2: (1) roll back a live handle of this instance, (2) roll back by name, (3) insert F3, or from (1) again. */
+/* P2: (1) roll back this instance's live branch, (2) roll back by id, (3) insert F3 or retry from (1). */
 proctype Abort(byte instance) {
     bool done;
     do
