@@ -78,8 +78,8 @@ public final class ForgetFence {
      *
      * @param table the leader's transactions and term
      * @param state supplies the applied state of the leader's replica
-     * @param sealTimeoutMillis the time after which an incomplete seal is retried with a higher ballot, since a reply may
-     *     have been lost
+     * @param sealTimeoutMillis the time after which an incomplete seal is retried with a higher ballot, since a reply
+     *     may have been lost
      */
     public ForgetFence(
             LeaderTable table,

@@ -61,13 +61,13 @@ final class AcceptorWords {
 
     private static String event(Acceptor before, TransactionId id, AcceptorRequest request, AcceptorReply reply) {
         if (reply instanceof AcceptorReply.Misaddressed) {
-            return "request to another storage";
+            return "misaddressed request";
         }
         Ballot floor = floor(before, id);
         return switch (request) {
             case AcceptorRequest.VoteBundle r -> "votes";
-            case AcceptorRequest.Phase1a r -> "phase 1a" + (r.ballot().equals(floor) ? " of the seal" : "");
-            case AcceptorRequest.Phase2a r -> "phase 2a" + (r.ballot().equals(floor) ? " of the seal" : "");
+            case AcceptorRequest.Phase1a r -> "phase 1a" + (r.ballot().equals(floor) ? " with the seal ballot" : "");
+            case AcceptorRequest.Phase2a r -> "phase 2a" + (r.ballot().equals(floor) ? " with the seal ballot" : "");
             case AcceptorRequest.Learned r -> "LEARNED";
             case AcceptorRequest.Seal r -> "seal";
             case AcceptorRequest.ListUnlearned r -> "list";
@@ -79,13 +79,13 @@ final class AcceptorWords {
     private static String answer(TransactionId id, AcceptorReply reply) {
         return switch (reply) {
             case AcceptorReply.VotesAccepted r -> "accepted";
-            case AcceptorReply.Phase1b r -> r.registrar() == null ? "promised" : "promised with what is accepted";
+            case AcceptorReply.Phase1b r -> r.registrar() == null ? "promised" : "promised with accepted values";
             case AcceptorReply.Phase2b r -> "accepted";
-            case AcceptorReply.Refused r -> "refused";
+            case AcceptorReply.Refused r -> "rejected";
             case AcceptorReply.Rejected r -> r.reason().name();
-            case AcceptorReply.Sealed r -> r.held().contains(id) ? "reports it" : "reports nothing of it";
-            case AcceptorReply.SealRefused r -> "refused";
-            case AcceptorReply.Unlearned r -> r.held().contains(id) ? "names it" : "does not name it";
+            case AcceptorReply.Sealed r -> r.held().contains(id) ? "reported" : "not reported";
+            case AcceptorReply.SealRefused r -> "rejected";
+            case AcceptorReply.Unlearned r -> r.held().contains(id) ? "listed" : "not listed";
             case AcceptorReply.Misaddressed r -> "";
             case AcceptorReply.Noted r -> "";
             case AcceptorReply.Forgotten r -> "";

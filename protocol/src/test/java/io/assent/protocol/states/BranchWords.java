@@ -22,8 +22,8 @@ final class BranchWords {
         return switch (branch.condition()) {
             case BranchCondition.Unknown c -> c.work() == null ? "UNKNOWN" : "UNKNOWN, with work";
             case BranchCondition.Working c -> runs(c.work()) ? "WORKING, in a call" : "WORKING";
-            case BranchCondition.Prepared c -> c.doubted() ? "PREPARED, doubted" : "PREPARED";
-            case BranchCondition.PreCommitted c -> c.doubted() ? "PRE_COMMITTED, doubted" : "PRE_COMMITTED";
+            case BranchCondition.Prepared c -> c.doubted() ? "PREPARED, unverified" : "PREPARED";
+            case BranchCondition.PreCommitted c -> c.doubted() ? "PRE_COMMITTED, unverified" : "PRE_COMMITTED";
             case BranchCondition.Committed c -> "COMMITTED";
             case BranchCondition.Aborted c -> "ABORTED";
         };
@@ -36,26 +36,25 @@ final class BranchWords {
     private static String event(BranchEvent event) {
         return switch (event) {
             case BranchEvent.MessageReceived e -> message(e.message());
-            case BranchEvent.WorkRequested e -> "work";
-            case BranchEvent.VoteRequested e -> "vote asked for";
-            case BranchEvent.WorkAbandoned e -> "work given up";
-            case BranchEvent.OutcomeLearned e -> "look-up tells " + e.outcome();
-            case BranchEvent.NoFactLearned e -> "no coordinator tells";
-            case BranchEvent.PeerAnswered e -> "peer tells " + e.state().state();
-            case BranchEvent.PatienceEnded e -> "patience ends";
+            case BranchEvent.WorkRequested e -> "work requested";
+            case BranchEvent.VoteRequested e -> "vote requested";
+            case BranchEvent.WorkAbandoned e -> "work abandoned";
+            case BranchEvent.OutcomeLearned e -> "lookup returns " + e.outcome();
+            case BranchEvent.NoFactLearned e -> "no outcome from coordinators";
+            case BranchEvent.PeerAnswered e -> "peer reports " + e.state().state();
+            case BranchEvent.PatienceEnded e -> "pre-commit wait expires";
             case BranchEvent.FoundPrepared e -> "found prepared";
             case BranchEvent.DeadlinePassed e -> "deadline";
             case BranchEvent.HorizonPassed e -> "horizon";
-            case BranchEvent.UnitEnded e -> e.good() ? "call ends well" : "call ends badly";
+            case BranchEvent.UnitEnded e -> e.good() ? "call succeeds" : "call fails";
             case BranchEvent.WorkBegan e -> "work begins";
             case BranchEvent.WorkNotBegun e -> "work does not begin (" + e.obstacle() + ")";
             case BranchEvent.PrepareEnded e -> "prepare ends " + e.result();
-            case BranchEvent.CommitEnded e -> e.certain() ? "commit ends" : "commit ends without certainty";
+            case BranchEvent.CommitEnded e -> e.certain() ? "commit ends" : "commit ends UNKNOWN";
             case BranchEvent.RollbackEnded e -> "rollback ends";
             case BranchEvent.TombstoneEnded e -> "tombstone " + e.result();
             case BranchEvent.FactsRead e -> "facts " + e.facts();
-            case BranchEvent.KnownWritten e ->
-                e.durable() ? "decision is written down" : "decision may be written down";
+            case BranchEvent.KnownWritten e -> e.durable() ? "decision persisted" : "decision possibly persisted";
         };
     }
 
@@ -74,12 +73,12 @@ final class BranchWords {
         if (operation == null || event instanceof BranchEvent.WorkBegan || event instanceof BranchEvent.WorkNotBegun) {
             return "";
         }
-        return report ? cause(operation) : operation.awaitsUnit() ? "while a call is waited for" : "while busy";
+        return report ? cause(operation) : operation.awaitsUnit() ? "while waiting for a call" : "while busy";
     }
 
     private static String message(Message message) {
         String word = Words.message(message);
-        return message instanceof Message.Inquire inquire && inquire.from() != null ? word + " of a peer" : word;
+        return message instanceof Message.Inquire inquire && inquire.from() != null ? word + " from a peer" : word;
     }
 
     private static String cause(PendingOperation operation) {
@@ -87,10 +86,9 @@ final class BranchWords {
             case PendingOperation.Asked c -> "for " + message(c.message());
             case PendingOperation.WorkAsked c -> "for work";
             case PendingOperation.VoteAsked c -> "for the vote";
-            case PendingOperation.Learned c ->
-                c.committed() ? "for COMMITTED of a look-up or peer" : "for ABORTED of a look-up or peer";
-            case PendingOperation.LeftAlone c -> "left alone";
-            case PendingOperation.Alone c -> "alone";
+            case PendingOperation.Learned c -> c.committed() ? "for learned COMMITTED" : "for learned ABORTED";
+            case PendingOperation.LeftAlone c -> "after a failed lookup";
+            case PendingOperation.Alone c -> "for a local abort";
             case PendingOperation.Expired c -> "at the horizon";
         };
     }

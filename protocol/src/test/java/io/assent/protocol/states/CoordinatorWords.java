@@ -35,7 +35,7 @@ final class CoordinatorWords {
     }
 
     static Arrow underSeal(CoordinatorRole before, Step step) {
-        return new Arrow(state(before), "ballot of a seal", "", state(step.next()));
+        return new Arrow(state(before), "seal ballot", "", state(step.next()));
     }
 
     static Arrow arrow(CoordinatorRole before, CoordinatorEvent event, Step step) {
@@ -65,12 +65,12 @@ final class CoordinatorWords {
     private static String attempt(PaxosCommitCoordinator role) {
         return role.asked().stream()
                 .map(asked -> switch (((AcceptorCall) asked).request()) {
-                    case AcceptorRequest.TakeRounds r -> "taking a round";
-                    case AcceptorRequest.Phase1a r -> "asking for promises";
+                    case AcceptorRequest.TakeRounds r -> "reserving a round";
+                    case AcceptorRequest.Phase1a r -> "collecting promises";
                     default -> "proposing";
                 })
                 .findFirst()
-                .orElse("nobody votes");
+                .orElse("no members");
     }
 
     private static String event(CoordinatorRole before, CoordinatorEvent event) {
@@ -78,23 +78,23 @@ final class CoordinatorWords {
             case CoordinatorEvent.Enlisted e -> "enlist";
             case CoordinatorEvent.CommitRequested e -> "commit";
             case CoordinatorEvent.AbortRequested e -> "abort";
-            case CoordinatorEvent.Resolved e -> "operator tells " + e.outcome();
+            case CoordinatorEvent.Resolved e -> "operator reports " + e.outcome();
             case CoordinatorEvent.TimerFired e -> timer(before);
             case CoordinatorEvent.Replied e -> reply(before, e.sent(), e.reply());
-            case CoordinatorEvent.Applied e -> "log answers " + fact(e.fact());
+            case CoordinatorEvent.Applied e -> "log returns " + fact(e.fact());
             case CoordinatorEvent.Consulted e -> answer((AcceptorCall) e.asked(), (AcceptorReply) e.answer());
-            case CoordinatorEvent.Looked e -> "look finds " + standing(e.standing());
+            case CoordinatorEvent.Looked e -> "state shows " + standing(e.standing());
         };
     }
 
     private static String detail(CoordinatorRole before, CoordinatorEvent event, Step step) {
         if (step.refusal() != null) {
-            return "refused as " + step.refusal();
+            return "rejected as " + step.refusal();
         }
         AbortReason reason = before.reason() == null ? step.next().reason() : null;
         String why = reason == null ? "" : reason.code().name();
         return switch (event) {
-            case CoordinatorEvent.Applied e -> "to " + record(e.record());
+            case CoordinatorEvent.Applied e -> "for " + record(e.record());
             case CoordinatorEvent.CommitRequested e -> why;
             case CoordinatorEvent.TimerFired e -> why;
             case CoordinatorEvent.Enlisted e -> "";
@@ -109,23 +109,23 @@ final class CoordinatorWords {
     private static String answer(AcceptorCall call, AcceptorReply reply) {
         return switch (reply) {
             case AcceptorReply.VotesAccepted r -> "votes accepted";
-            case AcceptorReply.RoundsTaken r -> "round taken";
+            case AcceptorReply.RoundsTaken r -> "round reserved";
             case AcceptorReply.Phase1b r -> "ballot promised";
             case AcceptorReply.Phase2b r -> "proposal accepted";
             case AcceptorReply.Refused r ->
-                call.request() instanceof AcceptorRequest.VoteBundle ? "votes refused" : "ballot refused";
-            case AcceptorReply.Rejected r -> "acceptor answers " + r.reason();
-            case AcceptorReply.Misaddressed r -> "acceptor is another one";
-            default -> throw new IllegalArgumentException("No role asks for " + reply);
+                call.request() instanceof AcceptorRequest.VoteBundle ? "votes rejected" : "ballot rejected";
+            case AcceptorReply.Rejected r -> "acceptor returns " + r.reason();
+            case AcceptorReply.Misaddressed r -> "acceptor identity mismatch";
+            default -> throw new IllegalArgumentException("Unexpected acceptor reply: " + reply);
         };
     }
 
     private static String timer(CoordinatorRole before) {
         return switch (before.timer()) {
             case DEADLINE -> "deadline";
-            case ABORT_NOTICE -> "time for telling ABORT is over";
-            case PRE_COMMIT_NOTICE -> "time for telling PRE_COMMIT is over";
-            case NONE -> "timer that does not run";
+            case ABORT_NOTICE -> "ABORT timeout";
+            case PRE_COMMIT_NOTICE -> "PRE_COMMIT timeout";
+            case NONE -> "inactive timer";
         };
     }
 
@@ -134,7 +134,7 @@ final class CoordinatorWords {
             return "reply to a leader of another term";
         }
         return before.member(reply.branch()).isEmpty()
-                ? "reply of a stranger"
+                ? "reply from a non-member"
                 : Words.reply(reply) + " to " + Words.message(sent);
     }
 
@@ -163,9 +163,9 @@ final class CoordinatorWords {
 
     private static String standing(TransactionStatus standing) {
         return switch (standing) {
-            case TransactionStatus.Open open -> "it open";
+            case TransactionStatus.Open open -> "OPEN";
             case TransactionStatus.Finished finished -> finished.outcome().name();
-            case TransactionStatus.Absent absent -> "nothing";
+            case TransactionStatus.Absent absent -> "ABSENT";
             case TransactionStatus.Expired expired -> "EXPIRED";
         };
     }

@@ -56,23 +56,33 @@ enum Role {
     /** What its states are. */
     String about() {
         if (this == PAXOS_COMMIT_COORDINATOR) {
-            return "A leader with one transaction, from its begin, or its recovery or take-over by a new leader, until it"
-                    + " leaves the leader's table; before it are two acceptors, and one more proposer. The ways to DEPOSED,"
-                    + " DROPPED and EXPIRED are not drawn.";
+            return "This page shows the states of one transaction at its leader, from begin, recovery or takeover until"
+                    + " the transaction leaves the leader's table. The explored system has two acceptors and one"
+                    + " competing proposer. The diagram omits the transitions to DEPOSED, DROPPED and EXPIRED.";
         }
         if (accepts()) {
-            return "What one acceptor holds of one transaction, in all instances together. It is on the disk before an"
-                    + " answer leaves, so that a restart changes nothing. PROMISED: a ballot above 0, and nothing accepted."
-                    + " VOTED: accepted at ballot 0. ACCEPTED: accepted at a ballot above 0. After a comma: \"promised\" when"
-                    + " a ballot above the accepted one is promised (not drawn), \"sealed\" when the floor of a FORGET covers"
-                    + " the transaction. LEARNED: the outcome is in the log, whatever is held. Answers are in brackets.";
+            return """
+                    This page shows the state that one acceptor holds for one transaction, across all of its Paxos \
+                    instances. The state is persisted before each reply, so a restart does not change it. The tables \
+                    show the acceptor's replies in parentheses.
+
+                    | State | Meaning |
+                    | --- | --- |
+                    | UNKNOWN | The acceptor holds nothing for the transaction. |
+                    | PROMISED | A ballot above 0 is promised, and no value is accepted. |
+                    | VOTED | Votes are accepted at ballot 0. |
+                    | ACCEPTED | Values are accepted at a ballot above 0. |
+                    | LEARNED | The outcome is in the log, whatever the acceptor held before. |
+                    | FORGOTTEN | The horizon has passed the transaction. |
+                    | ..., promised | A ballot above the accepted one is promised. The diagram omits this suffix. |
+                    | ..., sealed | A seal that precedes a FORGET covers the transaction. |""";
         }
         return coordinates()
-                ? "A leader with one transaction, from its begin, or its take-over by a new leader, until it leaves the leader's"
-                        + " table. The ways to DEPOSED, DROPPED and EXPIRED are not drawn: the log's answers open them almost"
-                        + " everywhere."
-                : "What one instance of a participant knows of its branch. After a restart it knows nothing, and reads the"
-                        + " facts (F1 to F4) from the database.";
+                ? "This page shows the states of one transaction at its leader, from begin or takeover until the"
+                        + " transaction leaves the leader's table. The diagram omits the transitions to DEPOSED, DROPPED"
+                        + " and EXPIRED, because results from the log can cause them in almost every state."
+                : "This page shows the state of one branch as known to one participant instance. After a restart, the"
+                        + " state is UNKNOWN until the instance reads the facts (F1 to F4) from the database.";
     }
 
     /** Where it begins, when no transition tells. */

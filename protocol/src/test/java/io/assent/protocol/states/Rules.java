@@ -17,8 +17,8 @@ final class Rules {
 
     static {
         OF_COORDINATOR.put("take over", List.of("table 1.3"));
-        OF_COORDINATOR.put("log answers", List.of("L4", "G5"));
-        OF_COORDINATOR.put("look finds", List.of("L7"));
+        OF_COORDINATOR.put("log returns", List.of("L4", "G5"));
+        OF_COORDINATOR.put("state shows", List.of("L7"));
         OF_COORDINATOR.put("PRE_COMMIT", List.of("section 2"));
         OF_COORDINATOR.put("COMMIT_ONE_PHASE", List.of("one phase (1.5)"));
         OF_COORDINATOR.put("INQUIRE", List.of("one phase (1.5)"));
@@ -26,14 +26,14 @@ final class Rules {
         OF_COORDINATOR.put("", List.of("table 1.2"));
         OF_ACCEPTORS.put("take over", List.of("table 1.3"));
         OF_ACCEPTORS.put("recover", List.of("section 3.3", "Q4"));
-        OF_ACCEPTORS.put("log answers", List.of("G5", "Q3"));
-        OF_ACCEPTORS.put("look finds", List.of("L7"));
+        OF_ACCEPTORS.put("log returns", List.of("G5", "Q3"));
+        OF_ACCEPTORS.put("state shows", List.of("L7"));
         OF_ACCEPTORS.put("votes accepted", List.of("section 3.2", "Q5"));
-        OF_ACCEPTORS.put("acceptor answers", List.of("Q6"));
+        OF_ACCEPTORS.put("acceptor returns", List.of("Q6"));
         OF_ACCEPTORS.put("seal", List.of("Q6"));
         OF_ACCEPTORS.put("promised", List.of("section 3.3"));
-        OF_ACCEPTORS.put("refused", List.of("section 3.3"));
-        OF_ACCEPTORS.put("round taken", List.of("section 3.3"));
+        OF_ACCEPTORS.put("rejected", List.of("section 3.3"));
+        OF_ACCEPTORS.put("round reserved", List.of("section 3.3"));
         OF_ACCEPTORS.put("proposal accepted", List.of("section 3.3"));
         OF_ACCEPTORS.put("to PREPARE", List.of("table 1.2", "Q8"));
         OF_ACCEPTORS.put("to ", List.of("table 1.2"));
@@ -41,7 +41,7 @@ final class Rules {
         OF_ACCEPTORS.put("deadline", List.of("table 1.2", "Q8"));
         OF_ACCEPTORS.put("", List.of("table 1.2"));
         AT_ACCEPTOR.put("votes", List.of("table 3.1", "Q5"));
-        AT_ACCEPTOR.put("of the seal", List.of("Q6"));
+        AT_ACCEPTOR.put("seal ballot", List.of("Q6"));
         AT_ACCEPTOR.put("seal", List.of("Q6"));
         AT_ACCEPTOR.put("horizon", List.of("Q6"));
         AT_ACCEPTOR.put("LEARNED", List.of("Q6"));
@@ -54,7 +54,7 @@ final class Rules {
         OF_PARTICIPANT.put("commit ends", List.of("P4"));
         OF_PARTICIPANT.put("decision", List.of("section 2"));
         OF_PARTICIPANT.put("work", List.of("P3", "L8"));
-        OF_PARTICIPANT.put("call ends", List.of("P10"));
+        OF_PARTICIPANT.put("call ", List.of("P10"));
         OF_PARTICIPANT.put("", List.of("table 1.7"));
     }
 

@@ -39,27 +39,26 @@ final class StatePage {
         lines.add("# States of " + role.title());
         lines.add("");
         lines.add(role.about());
-        lines.add(
-                "Written by `StateDiagramTest`, which tries everything that can happen, and fails when that is not what"
-                        + " stands here or when no test visits a change of state. `-Dassent.states=write` writes it anew.");
+        lines.add("");
+        lines.add("`StateDiagramTest` generates this page. The [overview](README.md) explains the notation.");
         lines.add("");
         diagram(lines);
         lines.add("");
-        lines.add("## Changes of state");
+        lines.add("## Transitions");
         lines.add("");
         changes(lines, arrows);
         if (!onlyByTests.isEmpty()) {
             lines.add("");
-            lines.add("## What only tests lead to");
+            lines.add("## Transitions that only unit tests reach");
             lines.add("");
-            lines.add("Should it happen all the same, this is what follows.");
+            lines.add("The exploration does not produce these events in these states, but the code handles them.");
             lines.add("");
             changes(lines, onlyByTests);
         }
         lines.add("");
-        lines.add("## What changes no state");
+        lines.add("## Events that do not change the state");
         lines.add("");
-        lines.add("It may send, answer or remember something all the same.");
+        lines.add("These events may still send a message, return a response or update other data.");
         lines.add("");
         loops(lines);
         return String.join("\n", lines) + "\n";
@@ -120,7 +119,7 @@ final class StatePage {
     // The tables.
 
     private void changes(List<String> lines, SortedSet<Arrow> some) {
-        lines.add("| from | what happens | to | rules |");
+        lines.add("| From | Events | To | Rules |");
         lines.add("| --- | --- | --- | --- |");
         rows(some, true)
                 .forEach((ends, all) -> lines.add("| " + ends.get(0) + " | " + happenings(all) + " | " + ends.get(1)
@@ -128,7 +127,7 @@ final class StatePage {
     }
 
     private void loops(List<String> lines) {
-        lines.add("| in | what happens |");
+        lines.add("| State | Events |");
         lines.add("| --- | --- |");
         rows(arrows, false).forEach((ends, all) -> lines.add("| " + ends.get(0) + " | " + happenings(all) + " |"));
     }
