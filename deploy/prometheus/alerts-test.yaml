@@ -1,9 +1,10 @@
-# promtool test rules alerts-test.yaml: each alert fires for its trouble, and none does while all is well.
+# Verifies that each alert fires for its condition, and that none fires for a healthy cluster.
+# Run with: promtool test rules alerts-test.yaml
 rule_files: [alerts.yaml]
 evaluation_interval: 30s
 
 tests:
-  - name: a cluster at work
+  - name: a healthy cluster under load
     interval: 30s
     input_series:
       - {series: 'up{job="assent", instance="n1"}', values: '1x60'}
@@ -25,7 +26,7 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 25m, exp_samples: [{value: 0, labels: '{}'}]}
 
-  - name: coordinators in trouble
+  - name: failing coordinators
     interval: 30s
     input_series:
       - {series: 'up{job="assent", instance="n1"}', values: '0x60'}
@@ -55,7 +56,7 @@ tests:
           - {value: 1, labels: '{alertname="AssentLogLags"}'}
           - {value: 1, labels: '{alertname="AssentDiskFills"}'}
 
-  - name: participants in trouble
+  - name: failing participants
     interval: 30s
     input_series:
       - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}

@@ -1,6 +1,6 @@
-# Alerts for a cluster of Assent and the services that take part in its transactions.
-# The scrape job of the coordinators is named "assent"; services with the SDK may have any job.
-# "runbook" is a section of this repository's docs.
+# Alerts for an Assent cluster and the services that take part in its transactions.
+# The coordinators' scrape job must be named "assent". Services can use any other job name.
+# The "runbook" annotation is a path in the Assent repository.
 groups:
   - name: assent-coordinators
     rules:
@@ -9,8 +9,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Coordinator {{ $labels.instance }} does not answer. A cluster of three goes on with two, and stops with one."
-          runbook: docs/operating/runbook.md#a-coordinator-does-not-start-or-ends-by-itself
+          summary: "Coordinator {{ $labels.instance }} is not responding. A three-node cluster stops if a second node fails."
+          runbook: docs/operating/runbook.md#a-coordinator-fails-to-start-or-exits
 
       # When no node reports metrics, AssentNoLeader has no series to evaluate. Neither has AssentNodeDown once service
       # discovery has dropped the targets.
@@ -27,14 +27,14 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Group {{ $labels.group }} has no leader: nothing commits, and prepared branches keep their locks."
+          summary: "Group {{ $labels.group }} has no leader. Its transactions cannot commit, and prepared branches keep their locks."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
       - alert: AssentLeaderChangesOften
         expr: sum by (job, group) (changes(assent_leader[15m])) > 8
         labels: {severity: warning}
         annotations:
-          summary: "Group {{ $labels.group }} has changed its leader more than four times in 15 minutes: long pauses, a slow disk or a bad network."
+          summary: "Group {{ $labels.group }} has changed its leader more than four times in 15 minutes. Check for long pauses, a slow disk or network problems."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
       - alert: AssentTransactionStuck
@@ -42,34 +42,34 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A transaction of group {{ $labels.group }} is unfinished for {{ $value | humanizeDuration }}."
-          runbook: docs/operating/runbook.md#a-commit-does-not-finish
+          summary: "A transaction in group {{ $labels.group }} is still in doubt after {{ $value | humanizeDuration }}."
+          runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
-      # A leader refuses to begin at 20,000 open transactions (assent.log.open-transactions).
+      # A leader rejects new transactions at 20,000 open transactions (assent.log.open-transactions).
       - alert: AssentBranchesPile
         expr: max by (job, group) (assent_branches_pending) > 5000
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} branches of group {{ $labels.group }} have not acknowledged their commit."
-          runbook: docs/operating/runbook.md#a-commit-does-not-finish
+          summary: "{{ $value }} branches in group {{ $labels.group }} have not acknowledged their commit."
+          runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
-      # A breaker tries again each second, and is half open meanwhile.
+      # An open circuit breaker permits a trial request every second, and is half open during that request.
       - alert: AssentParticipantUnreachable
         expr: max by (job, name) (resilience4j_circuitbreaker_state{job="assent", state=~"open|half_open"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The participant at {{ $labels.name }} does not answer as it should; its circuit breaker is open."
-          runbook: docs/operating/runbook.md#a-commit-does-not-finish
+          summary: "Requests to the participant at {{ $labels.name }} are failing, and its circuit breaker is open."
+          runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
       - alert: AssentRefusesRequests
         expr: sum by (job, status) (rate(http_server_requests_seconds_count{job="assent", status=~"429|503", uri!~"/actuator.*"}[5m])) > 0.1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Coordinators answer {{ $value | humanize }} requests a second with {{ $labels.status }}: too much work (429) or no leader (503)."
-          runbook: docs/operating/runbook.md#a-client-gets-no-outcome
+          summary: "Coordinators reject {{ $value | humanize }} requests per second with status {{ $labels.status }} (429: overloaded, 503: no leader)."
+          runbook: docs/operating/runbook.md#a-client-receives-no-outcome
 
       - alert: AssentTransactionsAbort
         expr: |
@@ -78,7 +78,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of all transactions abort for the reason {{ $labels.reason }}."
+          summary: "{{ $value | humanizePercentage }} of all transactions abort with the reason {{ $labels.reason }}."
           runbook: docs/operating/runbook.md#transactions-abort
 
       - alert: AssentLogLags
@@ -89,14 +89,14 @@ groups:
           summary: "{{ $labels.instance }} has not applied {{ $value }} committed entries of group {{ $labels.group }}."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
-      # Below 256 MB (assent.raft.space.low) a node leads nothing and takes no records.
+      # Below 256 MB (assent.raft.space.low) a node gives up leadership and stops accepting writes.
       - alert: AssentDiskFills
         expr: disk_free_bytes{job="assent"} < 1e9
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for its log."
-          runbook: docs/operating/runbook.md#a-coordinator-does-not-start-or-ends-by-itself
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space in its data directory."
+          runbook: docs/operating/runbook.md#a-coordinator-fails-to-start-or-exits
 
   - name: assent-participants
     rules:
@@ -105,15 +105,15 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A branch of {{ $labels.participant }} waits for its outcome for {{ $value | humanizeDuration }}, and holds its locks."
-          runbook: docs/operating/runbook.md#a-participants-branches-stay-in-doubt
+          summary: "A prepared branch of {{ $labels.participant }} has waited {{ $value | humanizeDuration }} for its outcome and still holds its locks."
+          runbook: docs/operating/runbook.md#branches-stay-in-doubt
 
       - alert: AssentOperatorMustLook
         expr: sum by (job, participant, kind) (increase(assent_participant_notices_total{alert="true"}[1h])) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A branch of {{ $labels.participant }} ended, or may end, otherwise than its transaction: {{ $labels.kind }}."
-          runbook: docs/operating/runbook.md#an-operator-must-look
+          summary: "A branch of {{ $labels.participant }} needs manual intervention ({{ $labels.kind }}). Its outcome may differ from that of its transaction."
+          runbook: docs/operating/runbook.md#a-branch-needs-manual-intervention
 
   # Any Spring Boot application with an SSL bundle exports this metric. The rules select coordinators and participants.
   - name: assent-certificates

@@ -1,4 +1,4 @@
-# What the Prometheus of docker-compose.yml asks. The job of the coordinators is named "assent", as the alerts expect.
+# The Prometheus configuration for docker-compose.yml. The alerts require the job name "assent" for the coordinators.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

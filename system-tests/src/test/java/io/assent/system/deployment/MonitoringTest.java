@@ -22,12 +22,14 @@ class MonitoringTest {
     private static final RequiredProgram PROMTOOL = new RequiredProgram("promtool", "prometheus");
 
     /** The part of an alert that this test reads. */
-    private record Alert(String name, String summary, String runbook) {
+    private record Alert(String name, String severity, String summary, String runbook) {
 
         static Alert of(Map<String, ?> rule) {
             Map<?, ?> annotations = (Map<?, ?>) rule.get("annotations");
+            Map<?, ?> labels = (Map<?, ?>) rule.get("labels");
             return new Alert(
                     String.valueOf(rule.get("alert")),
+                    String.valueOf(labels.get("severity")),
                     String.valueOf(annotations.get("summary")),
                     String.valueOf(annotations.get("runbook")));
         }
@@ -69,11 +71,11 @@ class MonitoringTest {
 
     @Test
     void theManualExplainsEveryAlert() throws IOException {
-        String manual = Files.readString(DOCS.resolve("operating/cluster.md"));
+        String manual = Files.readString(DOCS.resolve("operating/monitoring.md"));
 
         assertThat(alerts()).allSatisfy(alert -> {
             assertThat(alert.summary()).isNotBlank();
-            assertThat(manual).contains("| `" + alert.name() + "` |");
+            assertThat(manual).contains("| `" + alert.name() + "` | " + alert.severity() + " |");
         });
     }
 
