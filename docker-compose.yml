@@ -1,8 +1,8 @@
-# The topology of ./demo --database postgres+mariadb in containers: three coordinators and two banks, the same command lines.
-# Build the jars first (mvn package), then: docker-compose up
-# With "docker-compose --profile monitoring up" also Prometheus (port 9090) and Grafana (port 3000), each on 127.0.0.1.
-# A coordinator's volume holds its log and its acceptors (docs/operating/acceptors.md): delete all three volumes or none.
-# The secrets are for trying things out: set ASSENT_SECRET (32 characters or more) and BANK_PASSWORD to some of your own.
+# Three coordinators and two sample banks, configured like "./demo --database postgres+mariadb".
+# Run "mvn package" first, and then "docker-compose up".
+# "docker-compose --profile monitoring up" adds Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000).
+# Each coordinator's volume holds its log and its acceptor records. Delete all three volumes or none.
+# The default secrets are for evaluation only. To override them, set ASSENT_SECRET (at least 32 characters) and BANK_PASSWORD.
 
 # The Temurin image contains neither wget nor curl, so the check uses only bash built-ins. Compose replaces $$ with $.
 x-readiness: &readiness
@@ -46,7 +46,7 @@ x-nodes: &nodes
   ASSENT_CLUSTER_NODES_2_URL: http://coordinator-3:8080
   ASSENT_CLUSTER_NODES_2_RAFT: coordinator-3:9080
   ASSENT_DELIVERY_ALLOWED_HOSTS: bank-a,bank-b
-  # The log is replicated without certificates inside this network only; see assent.raft.ssl-bundle.
+  # Replicates without TLS, because the Raft port is not published. Elsewhere, set assent.raft.ssl-bundle.
   ASSENT_RAFT_OPEN: "true"
   SERVER_ADDRESS: 0.0.0.0
 
@@ -81,7 +81,7 @@ services:
 
   database-a:
     image: postgres:17
-    # A prepared branch takes one of these; without them PostgreSQL prepares nothing.
+    # Each prepared branch takes one slot. The default of 0 disables prepared transactions.
     command: ["postgres", "-c", "max_prepared_transactions=64"]
     restart: on-failure
     stop_signal: SIGINT
@@ -90,7 +90,7 @@ services:
       POSTGRES_USER: bank
       POSTGRES_PASSWORD: ${BANK_PASSWORD:-only-for-trying-things-out}
     healthcheck:
-      # By TCP: the server that sets the database up listens on a socket only.
+      # Checks over TCP, because the temporary server that initializes the database listens only on a Unix socket.
       test: ["CMD", "pg_isready", "-h", "127.0.0.1", "-U", "bank", "-d", "bank"]
       interval: 2s
       retries: 60
@@ -137,7 +137,7 @@ services:
   prometheus:
     image: prom/prometheus:v3.5.0
     profiles: ["monitoring"]
-    # It reads the secret from a file only.
+    # Prometheus cannot read the secret from an environment variable, so it is written to a file.
     entrypoint: ["/bin/sh", "-c", "printf %s \"$$SECRET\" > /prometheus/secret && exec prometheus --config.file=/etc/prometheus/prometheus.yaml --storage.tsdb.path=/prometheus"]
     environment:
       SECRET: ${ASSENT_SECRET:-only-for-trying-things-out-0123456789}
@@ -148,7 +148,7 @@ services:
     image: grafana/grafana:12.1.0
     profiles: ["monitoring"]
     environment:
-      # Whoever reaches the port may look.
+      # Anyone who can reach the port can view the dashboards.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /dashboards/assent.json
     ports: ["127.0.0.1:3000:3000"]

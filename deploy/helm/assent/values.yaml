@@ -1,14 +1,14 @@
 # Required: image, allowedHosts, raft.certificate or raft.open, and one of clients, existingSecret and secret.
-# docs/operating/cluster.md has complete examples.
+# docs/operating/kubernetes.md has complete examples.
 
-# The image that the Dockerfile of the repository builds.
+# The image built from the repository's Dockerfile.
 image:
   repository: ""
-  tag: ""            # appVersion of the chart when empty
+  tag: ""            # defaults to the chart's appVersion
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# How many coordinators: 3 go on without one, 5 without two. It cannot be changed once the cluster runs.
+# The number of coordinators. Three tolerate one failure, and five tolerate two. It cannot be changed after installation.
 nodes: 3
 
 # A secret of at least 32 characters that coordinators, participants and clients share. It grants every permission.
@@ -39,16 +39,16 @@ jwt: {}              # {issuer-uri: "https://login.example/realms/shop", audienc
 tls:
   certificate: ""
 
-# Hosts that coordinators may call, the participants: names, patterns with *, or address ranges.
+# The participant hosts that coordinators may call: names, patterns with *, or address ranges.
 allowedHosts: []     # ["*.shop.svc.cluster.local"]
 
-# Between coordinators. Whoever can write to their log can change it, so they know each other by certificates: the name
-# of a Secret with tls.crt, tls.key and ca.crt, for *.<release>-nodes.<namespace>.svc.<clusterDomain>
+# Mutual TLS for the replicated log, without which anyone who reaches the Raft port can change the log. The name of a
+# Secret with tls.crt, tls.key and ca.crt. The certificate must cover *.<release>-nodes.<namespace>.svc.<clusterDomain>
 raft:
   certificate: ""
-  open: false        # true: without certificates; then networkPolicy alone keeps others away
+  open: false        # true permits replication without TLS, protected only by networkPolicy
 
-# Lets only coordinators reach the port of their log. It needs a network plug-in that knows policies.
+# Restricts the Raft port to the coordinators. Requires a network plugin that enforces network policies.
 networkPolicy: true
 
 # Further properties (docs/reference/configuration.md), with dotted or nested keys. They override those that the chart sets.
@@ -66,13 +66,13 @@ updateStrategy: OnDelete
 
 storage:
   size: 10Gi
-  className: ""      # the cluster's default when empty; fsync must mean what it says
+  className: ""      # defaults to the cluster's default class; the volumes must honor fsync
 
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}
 
-# "required": each coordinator on a host of its own. "preferred", for trying things out, where there are fewer hosts.
+# "required" places each coordinator on a separate host. Use "preferred" for test clusters that have fewer hosts.
 antiAffinity: required
 nodeSelector: {}
 tolerations: []

@@ -13,7 +13,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ if (.Values.tls).certificate }}https{{ else }}http{{ end }}
 {{- end }}
 
-{{/* Where a node is reached: its number comes before. */}}
+{{/* The DNS domain of the nodes. A node's host name is its pod name followed by this domain. */}}
 {{- define "assent.domain" -}}
 {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}

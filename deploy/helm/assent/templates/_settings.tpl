@@ -33,7 +33,7 @@ As in application.yaml, a map becomes name.key and a list becomes name[index]. A
   {{- end }}
 {{- else if not (kindIs "invalid" $value) }}
   {{- if or (empty $name) (contains "=" $name) }}
-    {{- fail (printf "%q is not a valid property name. Write each setting as \"name: value\"." $name) }}
+    {{- fail (printf "%q is not a valid property name. Write each property as \"name: value\"." $name) }}
   {{- end }}
   {{- if hasKey $properties $name }}
     {{- fail (printf "%s is set twice, with dotted and with nested keys. Use one form. With --set, escape dots as \\." $name) }}

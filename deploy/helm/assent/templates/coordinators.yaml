@@ -35,7 +35,7 @@ spec:
       labels: {{- include "assent.labels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
-      # Variables such as ASSENT_PORT, which Kubernetes makes of services, would be taken for settings.
+      # Spring would read the variables that Kubernetes creates for Services, such as ASSENT_PORT, as properties.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 45
       securityContext:
@@ -84,7 +84,7 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             - {name: raft, containerPort: 9080}
-          # A node replays its log first; afterwards it stays ready without a leader, for it still tells outcomes.
+          # A node becomes ready after replaying its log. It stays ready without a leader, because it still reports outcomes.
           startupProbe:
             httpGet: {path: /actuator/health/liveness, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5

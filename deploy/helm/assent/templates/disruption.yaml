@@ -1,4 +1,4 @@
-# Maintenance takes one coordinator at a time.
+# Lets maintenance stop only one coordinator at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

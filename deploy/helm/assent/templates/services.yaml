@@ -1,4 +1,4 @@
-# For clients and participants: any coordinator.
+# Routes clients and participants to any ready coordinator.
 apiVersion: v1
 kind: Service
 metadata:
@@ -9,7 +9,7 @@ spec:
   ports:
     - {name: {{ include "assent.scheme" . }}, port: 8080, targetPort: http}
 ---
-# Gives each coordinator a name of its own. They must find each other before they are ready.
+# Gives each coordinator a stable DNS name. The nodes must be able to reach each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
