@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The pages of the manual: every link leads somewhere, and the lines of the log that the runbook quotes are written. */
+/** Checks the manual's links and code blocks, and compares the log messages and class names it quotes with the code. */
 class ManualTest {
 
     private static final Path ROOT = Path.of("..");
@@ -24,10 +24,13 @@ class ManualTest {
     private static final Pattern CLASS = Pattern.compile("`([A-Z][a-z]\\w*)[.`]");
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
-    private static final Pattern FENCED = Pattern.compile("(?ms)^```.*?^```$");
+    private static final Pattern FENCED = Pattern.compile("(?ms)^ *```(\\S*).*?^ *```$");
     private static final Pattern QUOTE = Pattern.compile("`([^`]+)`");
 
-    /** Where a string of the code is continued in the next line. */
+    /** The first line of an indented code block. Text that continues a list item is indented by fewer spaces. */
+    private static final Pattern INDENTED = Pattern.compile("\\n\\n(?: {4}|\\t)\\s*(\\S.*)");
+
+    /** The concatenation of two string literals. */
     private static final Pattern CONTINUED = Pattern.compile("\"\\s*\\+\\s*\"");
 
     @Test
@@ -42,6 +45,22 @@ class ManualTest {
                     .forEach(link -> broken.add(ROOT.relativize(page) + ": " + link));
         }
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void everyCodeBlockIsFencedAndNamesItsLanguage() throws IOException {
+        List<String> violations = new ArrayList<>();
+        for (Path page : pages()) {
+            Path name = ROOT.relativize(page);
+            FENCED.matcher(Sources.read(page))
+                    .results()
+                    .filter(block -> block.group(1).isEmpty())
+                    .forEach(block -> violations.add(name + " has a fence without a language: " + block.group()));
+            INDENTED.matcher(text(page))
+                    .results()
+                    .forEach(block -> violations.add(name + " has an indented block: " + block.group(1)));
+        }
+        assertThat(violations).isEmpty();
     }
 
     @Test
@@ -65,17 +84,18 @@ class ManualTest {
         for (String module : MODULES) {
             classes.addAll(Sources.names(module, "src"));
         }
-        assertThat(CLASS.matcher(Sources.read(ROOT.resolve("docs/internals/architecture.md"))).results())
+        assertThat(CLASS.matcher(Sources.read(ROOT.resolve("docs/internals/architecture.md")))
+                        .results())
                 .isNotEmpty()
                 .allSatisfy(name -> assertThat(classes).contains(name.group(1)));
     }
 
-    /** What stands in code style in the first column of tables whose head is "the log says". */
+    /** Returns the code spans in the first column of the runbook's "Log message" tables. */
     private static List<String> quotedLines() throws IOException {
         List<String> quotes = new ArrayList<>();
         boolean quoting = false;
         for (String line : Files.readAllLines(ROOT.resolve("docs/operating/runbook.md"))) {
-            quoting = line.startsWith("| the log says") || quoting && line.startsWith("|");
+            quoting = line.startsWith("| Log message") || quoting && line.startsWith("|");
             if (quoting) {
                 QUOTE.matcher(line.split("\\|", -1)[1]).results().forEach(match -> quotes.add(match.group(1)));
             }
@@ -102,7 +122,7 @@ class ManualTest {
         return HEADING.matcher(text(page)).results().map(ManualTest::anchor).collect(Collectors.toSet());
     }
 
-    /** The anchor that GitHub gives a heading. */
+    /** Returns the anchor that GitHub generates for a heading. */
     private static String anchor(MatchResult heading) {
         String words = heading.group(1).strip().toLowerCase(Locale.ROOT);
         return words.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-');
