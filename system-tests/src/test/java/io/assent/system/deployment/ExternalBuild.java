@@ -1,5 +1,7 @@
 package io.assent.system.deployment;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.assent.system.Maven;
 import java.io.IOException;
 import java.net.URI;
@@ -10,7 +12,6 @@ import java.util.Properties;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import org.springframework.boot.SpringBootVersion;
-import org.springframework.util.FileSystemUtils;
 import org.springframework.web.client.RestClient;
 
 /**
@@ -18,7 +19,7 @@ import org.springframework.web.client.RestClient;
  * {@code mvn install} of this project would put there. All other artifacts come from the files that this build has
  * downloaded, never from the network.
  *
- * @param directory the directory of the Maven settings, the repository and the projects
+ * @param directory the directory of the Maven settings and the repository
  * @param version the version of Assent
  */
 record ExternalBuild(Path directory, String version) {
@@ -83,17 +84,14 @@ record ExternalBuild(Path directory, String version) {
         return URI.create(jar).resolve("../../../../");
     }
 
-    /** Builds a copy of the project and returns its jar, which is named after the project. */
-    Path buildJar(Path project) throws IOException {
-        String name = String.valueOf(project.getFileName());
-        Path copy = directory.resolve("projects").resolve(name);
-        FileSystemUtils.copyRecursively(project, copy);
-        Path pom = copy.resolve("pom.xml");
-        Files.writeString(
-                pom,
-                Files.readString(pom)
-                        .replace("@spring-boot.version@", SpringBootVersion.getVersion())
-                        .replace("@assent.version@", version));
+    /** Builds the project and returns its jar, which is named after the project. */
+    Path buildJar(Path project) {
+        Path pom = project.resolve("pom.xml");
+        assertThat(pom)
+                .content()
+                .as("%s must use this build's versions of Spring Boot and Assent", pom)
+                .contains("<version>" + SpringBootVersion.getVersion() + "</version>")
+                .contains("<version>" + version + "</version>");
         Maven.command(
                         // The build is offline, and only this version has been downloaded.
                         "-Dmaven-surefire-plugin.version=" + System.getProperty("assent.test.surefire-version"),
@@ -103,6 +101,6 @@ record ExternalBuild(Path directory, String version) {
                         pom.toString(),
                         "package")
                 .output();
-        return copy.resolve("target").resolve(name + ".jar");
+        return project.resolve("target").resolve(project.getFileName() + ".jar");
     }
 }
