@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What users import is told apart from what is inside: by the first words of each package's description. */
+/** Separates the SDK's public packages from its internal ones. The start of a package's Javadoc says which it is. */
 class PackagesTest {
 
     private static final Path SOURCES = Path.of("src", "main", "java");
@@ -27,15 +27,17 @@ class PackagesTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .importUrl(Branch.class.getProtectionDomain().getCodeSource().getLocation());
 
-    /** What the manual tells users to write. */
+    /** The pages that show application code. */
     private static final List<Path> PAGES = List.of(
             Path.of("..", "README.md"),
+            Path.of("..", "docs", "getting-started", "tutorial.md"),
             Path.of("..", "docs", "developing", "spring-boot.md"),
             Path.of("..", "docs", "developing", "errors.md"),
-            Path.of("..", "docs", "developing", "databases.md"));
+            Path.of("..", "docs", "developing", "databases.md"),
+            Path.of("..", "docs", "developing", "testing.md"));
 
-    /** Code in a line of text, or a line of code. */
-    private static final Pattern CODE = Pattern.compile("`[^`\n]+`|(?m:^ {4}.*$)");
+    /** A fenced block, an indented block, or inline code. */
+    private static final Pattern CODE = Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
 
     private static final Pattern TYPE = Pattern.compile("(?<![\\w-])[A-Z]\\w+");
 
@@ -61,6 +63,13 @@ class PackagesTest {
         }
     }
 
+    private static Stream<String> typeNamesIn(String markdown) {
+        return CODE.matcher(markdown)
+                .results()
+                .flatMap(code -> TYPE.matcher(code.group()).results())
+                .map(MatchResult::group);
+    }
+
     private static Stream<JavaClass> classesIn(Set<String> packages) {
         return CLASSES.stream().filter(type -> packages.contains(type.getPackageName()));
     }
@@ -74,14 +83,17 @@ class PackagesTest {
 
     @Test
     void whatTheManualNamesIsForUsers() {
-        Set<String> named = PAGES.stream()
-                .flatMap(page -> CODE.matcher(read(page)).results())
-                .flatMap(code -> TYPE.matcher(code.group()).results())
-                .map(MatchResult::group)
-                .collect(Collectors.toSet());
+        Set<String> named =
+                PAGES.stream().flatMap(page -> typeNamesIn(read(page))).collect(Collectors.toSet());
         assertThat(named).contains("Branch", "DistributedTransactional", "Dialect");
         assertThat(classesIn(internal).filter(type -> named.contains(type.getSimpleName())))
                 .isEmpty();
+    }
+
+    @Test
+    void codeInFencedBlocksIsChecked() {
+        assertThat(typeNamesIn("```java\nFenced first;\n```\n\nProse with `Inline` code.\n\n```sh\nSecond\n```\n"))
+                .containsExactly("Fenced", "Inline", "Second");
     }
 
     /** No public signature exposes an internal type. */
@@ -94,7 +106,7 @@ class PackagesTest {
                 .isEmpty();
     }
 
-    /** Spring Boot makes the classes of its configuration, by their names. */
+    /** Auto-configuration classes are exempt, because Spring Boot instantiates them by name. */
     @Test
     void whatIsInternalIsOnlyPublicWhereAnotherPackageOfTheSdkNeedsIt() {
         Predicate<JavaClass> needed = type -> type.getDirectDependenciesToSelf().stream()
