@@ -23,7 +23,8 @@ public final class CommitRequest {
      *     that the transaction has no branches
      * @param await when to respond: COMPLETION (the default) after every branch has acknowledged, or DECISION as soon
      *     as the outcome is decided
-     * @param wait the maximum time to wait before responding, as an ISO-8601 duration of at most 60 s; defaults to 10 s
+     * @param wait the maximum time to wait before responding, as a duration such as 5s or PT5S, at most 60 s;
+     *     defaults to 10 s
      */
     public CommitRequest(
             @Nullable List<@Nullable CommitBranch> branches, @Nullable String await, @Nullable String wait) {
@@ -42,7 +43,7 @@ public final class CommitRequest {
         return await;
     }
 
-    /** Returns the maximum time to wait before responding as an ISO-8601 duration, or null for the default. */
+    /** Returns the maximum time to wait before responding as a duration, or null for the default. */
     public @Nullable String getWait() {
         return wait;
     }
