@@ -35,7 +35,7 @@ final class LocalOnlyRunner implements TransactionRunner {
         boolean requiresNew = settings.propagation() == Propagation.REQUIRES_NEW;
         TransactionContext existing = requiresNew ? null : TransactionContext.current();
         TransactionContext context = existing != null ? existing : newContext(settings);
-        PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactionManager::new);
+        PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactions::new);
         TransactionStatus status = local.getTransaction(new DefaultTransactionDefinition(
                 requiresNew
                         ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
@@ -77,7 +77,7 @@ final class LocalOnlyRunner implements TransactionRunner {
     }
 
     /** Gives an application without a transaction manager the callbacks of a transaction. */
-    private static final class ResourcelessTransactionManager extends AbstractPlatformTransactionManager {
+    private static final class ResourcelessTransactions extends AbstractPlatformTransactionManager {
 
         @Override
         protected Object doGetTransaction() {

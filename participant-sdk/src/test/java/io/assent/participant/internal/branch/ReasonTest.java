@@ -69,17 +69,17 @@ class ReasonTest {
         assertNo(
                 member.withWork(member.token(), 2),
                 output,
-                "1 calls have worked in it, and the initiator saw the answers of 2");
+                "its call count is 1, but the initiator's response count is 2");
     }
 
     @Test
     void aPrepareForALostBranchIsToldSo_L8(CapturedOutput output) {
-        assertNo(work().withWork("lost", 1), output, "the message names another token");
+        assertNo(work().withWork("lost", 1), output, "the message has a different token");
     }
 
     @Test
     void aPrepareWhereNothingWorkedIsToldSo(CapturedOutput output) {
-        assertNo(Member.of(Bank.ID, bank.endpoint()), output, "no live branch is here");
+        assertNo(Member.of(Bank.ID, bank.endpoint()), output, "this instance has no active branch");
     }
 
     @Test
@@ -90,7 +90,7 @@ class ReasonTest {
                             throw new IllegalStateException("the account is closed");
                         }))
                 .member();
-        assertNo(member, output, "the work of a call failed: java.lang.IllegalStateException: the account is closed");
+        assertNo(member, output, "a business call failed: java.lang.IllegalStateException: the account is closed");
     }
 
     @Test
@@ -102,7 +102,7 @@ class ReasonTest {
                             return 0;
                         }))
                 .member();
-        assertNo(member, output, "the resource could not prepare it: an error or a statement has rolled back");
+        assertNo(member, output, "the resource failed to prepare it: an error or a statement has rolled back");
     }
 
     @Test
@@ -110,14 +110,14 @@ class ReasonTest {
         Member member = work();
         assertThat(send(abort(transaction, Bank.ID)).type()).isEqualTo("ACK");
         assertThat(output.getAll()).doesNotContain("A branch will not commit: transaction=" + transaction);
-        assertNo(member, output, "the coordinator told it to abort");
+        assertNo(member, output, "the coordinator aborted the transaction");
     }
 
     @Test
     void aCommitInOnePhaseThatEndsInAbortedSaysWhyToo(CapturedOutput output) {
         ReplyForm reply = send(commitOnePhase(transaction, work().withWork("lost", 1)));
         assertThat(reply.outcome()).isEqualTo("ABORTED");
-        assertThat(reply.reason()).contains("the message names another token");
-        assertLoggedOnce(output, "the message names another token");
+        assertThat(reply.reason()).contains("the message has a different token");
+        assertLoggedOnce(output, "the message has a different token");
     }
 }

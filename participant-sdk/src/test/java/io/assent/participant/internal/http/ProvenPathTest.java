@@ -81,7 +81,7 @@ class ProvenPathTest extends InitiatorFixture {
         transfer();
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
-                .hasMessageContaining("came without the header Assent-Branch");
+                .hasMessageContaining("lacks the header Assent-Branch");
         transfer();
         transfer();
 

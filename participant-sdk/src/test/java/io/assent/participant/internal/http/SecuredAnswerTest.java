@@ -171,7 +171,7 @@ class SecuredAnswerTest extends MiddleServiceFixture {
         assertThat(answer.body())
                 .startsWith("{")
                 .endsWith("}")
-                .contains(told.urn(), "do this next", "was rolled back", TRANSACTION.toString());
+                .contains(told.urn(), "do this next", "were rolled back", TRANSACTION.toString());
         assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
         assertThat(rolledBack.contexts).hasSize(1);
     }

@@ -71,7 +71,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
 
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
-                .hasMessageContaining("middle worked in this transaction and its answer did not tell")
+                .hasMessageContaining("middle took part in this transaction, but no response reported its branch")
                 .hasMessageContaining("Assent-Branch")
                 .hasMessageContaining("Configure gateways to forward response headers");
 
@@ -89,7 +89,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
 
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
-                .hasMessageContaining("came without the header Assent-Branch");
+                .hasMessageContaining("lacks the header Assent-Branch");
         assertThat(asked()).containsExactly("begin", "abort");
 
         gateway.strict = false;
