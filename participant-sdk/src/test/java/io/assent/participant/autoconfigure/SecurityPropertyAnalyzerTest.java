@@ -1,0 +1,51 @@
+package io.assent.participant.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.transport.SecurityPropertyException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.Banner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+@ExtendWith(OutputCaptureExtension.class)
+class SecurityPropertyAnalyzerTest {
+
+    @Test
+    void unknownSslBundleIsReportedWithAnAction(CapturedOutput output) {
+        assertStartupFails("assent.security.ssl-bundle=missing");
+
+        assertThat(output.getAll())
+                .containsSubsequence(
+                        "Description:",
+                        "assent.security.ssl-bundle",
+                        "\"missing\"",
+                        "Action:",
+                        "spring.ssl.bundle.pem.missing");
+    }
+
+    @Test
+    void unreadableSecretFileIsReportedWithAnAction(CapturedOutput output, @TempDir Path directory) {
+        Path file = directory.resolve("absent");
+
+        assertStartupFails("assent.security.secret-file=" + file);
+
+        assertThat(output.getAll())
+                .containsSubsequence("Description:", "assent.security.secret-file", file.toString(), "Action:");
+    }
+
+    private static void assertStartupFails(String property) {
+        SpringApplicationBuilder application = new SpringApplicationBuilder(InitiatorAutoConfiguration.class)
+                .web(WebApplicationType.NONE)
+                .bannerMode(Banner.Mode.OFF)
+                .properties("assent.coordinators=http://127.0.0.1:1", property);
+
+        assertThatThrownBy(application::run).hasRootCauseInstanceOf(SecurityPropertyException.class);
+    }
+}
