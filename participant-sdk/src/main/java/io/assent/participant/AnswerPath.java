@@ -4,8 +4,8 @@ package io.assent.participant;
 public enum AnswerPath {
     /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */
     UNTOLD,
-    /** No recent response on this path has carried branch headers. */
+    /** No recent response on this path has included branch headers. */
     UNPROVEN,
-    /** Recent responses on this path have carried branch headers, and the caller detects a response without them. */
+    /** Recent responses on this path have included branch headers, and the caller detects a response without them. */
     PROVEN
 }

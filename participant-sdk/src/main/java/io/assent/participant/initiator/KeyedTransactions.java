@@ -89,7 +89,7 @@ final class KeyedTransactions {
             try {
                 transaction = coordinators.get(id, until);
             } catch (CoordinatorUnavailableException e) {
-                // That exception would tell the caller that nothing has been begun.
+                // That exception would suggest to the caller that no transaction has begun.
                 TransactionInProgressException undecided = new TransactionInProgressException(id);
                 undecided.addSuppressed(e);
                 throw undecided;

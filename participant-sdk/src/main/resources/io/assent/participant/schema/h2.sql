@@ -1,7 +1,8 @@
--- Facts about branches. fact: 'C' inserted inside the branch, so visible if and only if it committed;
--- 'A' tombstone, inserted by a transaction of its own, so that the branch can never commit.
--- No IN or OR in its check: H2 binds their set of values to the session that creates the table, and once that is closed
--- refuses every row, until the database is opened anew.
+-- The outcome of each branch. A row with fact 'C' is inserted inside the branch, so it is visible if and only if the
+-- branch has committed. A row with fact 'A' is a tombstone. It is inserted by a separate transaction and prevents the
+-- branch from ever committing.
+-- The check avoids IN and OR, because H2 binds their set of values to the session that creates the table. After that
+-- session has closed, H2 would reject every row until the database is reopened.
 CREATE TABLE IF NOT EXISTS assent_branch (
     transaction_id CHAR(40) NOT NULL,
     participant VARCHAR(64) NOT NULL,
@@ -10,7 +11,7 @@ CREATE TABLE IF NOT EXISTS assent_branch (
     CONSTRAINT assent_branch_fact CHECK (CASE fact WHEN 'C' THEN TRUE WHEN 'A' THEN TRUE ELSE FALSE END)
 );
 
--- Branches that know the decision and may not show it yet (three-phase commit).
+-- Pre-committed branches of three-phase commit, with the members of their transaction.
 CREATE TABLE IF NOT EXISTS assent_known (
     transaction_id CHAR(40) NOT NULL,
     participant VARCHAR(64) NOT NULL,
@@ -18,7 +19,7 @@ CREATE TABLE IF NOT EXISTS assent_known (
     CONSTRAINT assent_known_pk PRIMARY KEY (transaction_id, participant)
 );
 
--- What the participant knows of itself and of its coordinators.
+-- The participant ID, and the incarnations and retention horizons of the coordinator groups.
 CREATE TABLE IF NOT EXISTS assent_meta (
     meta_key VARCHAR(64) NOT NULL,
     meta_value VARCHAR(64) NOT NULL,

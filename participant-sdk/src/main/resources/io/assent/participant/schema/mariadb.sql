@@ -1,6 +1,7 @@
--- Facts about branches. fact: 'C' inserted inside the branch, so visible if and only if it committed;
--- 'A' tombstone, inserted by a transaction of its own, so that the branch can never commit.
--- Ids are compared byte by byte, and only InnoDB takes part in XA, whatever the defaults of the server.
+-- The outcome of each branch. A row with fact 'C' is inserted inside the branch, so it is visible if and only if the
+-- branch has committed. A row with fact 'A' is a tombstone. It is inserted by a separate transaction and prevents the
+-- branch from ever committing.
+-- The collation and the engine are explicit, because IDs must be compared byte by byte and only InnoDB supports XA.
 CREATE TABLE IF NOT EXISTS assent_branch (
     transaction_id VARCHAR(40) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     participant VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
@@ -9,7 +10,7 @@ CREATE TABLE IF NOT EXISTS assent_branch (
     CONSTRAINT assent_branch_fact CHECK (fact IN ('C', 'A'))
 ) ENGINE = InnoDB;
 
--- Branches that know the decision and may not show it yet (three-phase commit).
+-- Pre-committed branches of three-phase commit, with the members of their transaction.
 CREATE TABLE IF NOT EXISTS assent_known (
     transaction_id VARCHAR(40) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     participant VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
@@ -17,7 +18,7 @@ CREATE TABLE IF NOT EXISTS assent_known (
     CONSTRAINT assent_known_pk PRIMARY KEY (transaction_id, participant)
 ) ENGINE = InnoDB;
 
--- What the participant knows of itself and of its coordinators.
+-- The participant ID, and the incarnations and retention horizons of the coordinator groups.
 CREATE TABLE IF NOT EXISTS assent_meta (
     meta_key VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     meta_value VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,

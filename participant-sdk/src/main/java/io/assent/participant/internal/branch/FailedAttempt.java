@@ -19,7 +19,7 @@ record FailedAttempt(Method method, List<@Nullable Object> arguments, String fai
         return new FailedAttempt(invocation.getMethod(), Arrays.asList(invocation.getArguments()), failure.toString());
     }
 
-    /** Returns whether this invocation repeats the failed one. */
+    /** Returns whether this invocation is a retry of the failed one. */
     boolean isRetriedBy(MethodInvocation invocation) {
         return method.equals(invocation.getMethod()) && arguments.equals(Arrays.asList(invocation.getArguments()));
     }

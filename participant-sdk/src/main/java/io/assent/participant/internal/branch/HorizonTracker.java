@@ -41,7 +41,7 @@ public final class HorizonTracker implements AutoCloseable {
     private final Ledger ledger;
     private final CoordinatorClient coordinators;
 
-    /** The horizons that await verification. A later request replaces them, since coordinators repeat theirs. */
+    /** The horizons that await verification. A later request replaces them, since coordinators resend theirs. */
     private final AtomicReference<List<String>> announced = new AtomicReference<>(List.of());
 
     private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers why the last {@value #MAX_ENTRIES} failed branches could not commit, for diagnostics. A branch cannot hold the
- * reason itself, because it is dropped as soon as it has rolled back. This class is thread-safe.
+ * Remembers why the last {@value #MAX_ENTRIES} failed branches could not commit, for diagnostics. A branch cannot hold
+ * the reason itself, because it is dropped as soon as it has rolled back. This class is thread-safe.
  */
 final class RecentAborts {
 

@@ -38,7 +38,7 @@ final class RecoveryTasks {
         threads.initialize();
     }
 
-    /** Runs the task, unless the branch still has one. Recovery repeats whatever is skipped. */
+    /** Runs the task, unless the branch still has one. Recovery retries a skipped task later. */
     void submit(LiveBranch branch, Runnable task) {
         if (!branch.recovering().compareAndSet(false, true)) {
             return;

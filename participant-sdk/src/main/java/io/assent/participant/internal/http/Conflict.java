@@ -14,8 +14,8 @@ import tools.jackson.databind.json.JsonMapper;
  * A problem response with status 409, which may report that another instance holds the branch or that the branch is
  * lost.
  *
- * @param holderUrl the URI of the same call at the instance that holds the branch, or null if the problem has another type
- *     or names no usable instance
+ * @param holderUrl the URI of the same call at the instance that holds the branch, or null if the problem has another
+ *     type or names no usable instance
  * @param lost whether the branch with the earlier work is gone, so that the transaction can only abort
  */
 record Conflict(@Nullable URI holderUrl, boolean lost) {

@@ -57,8 +57,8 @@ final class CoordinatorRetry<T> implements Retryable<T> {
     /**
      * Executes the request at least once.
      *
-     * @param request sends the request to one coordinator. It throws {@link NoResponseException} to be retried; any other
-     *     exception is final
+     * @param request sends the request to one coordinator. It throws {@link NoResponseException} to be retried.
+     *     Any other exception is final
      * @throws NoResponseException the last failure, if no coordinator responded in time
      */
     static <T> T call(Coordinators coordinators, int group, Limits limits, Function<URI, T> request) {

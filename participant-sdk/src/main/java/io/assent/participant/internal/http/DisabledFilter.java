@@ -8,7 +8,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.springframework.web.filter.OncePerRequestFilter;
 
-/** Rejects requests that carry a transaction while the SDK is disabled, because their work would commit at once. */
+/** Rejects requests in a transaction while the SDK is disabled, because their work would commit immediately. */
 public final class DisabledFilter extends OncePerRequestFilter {
 
     @Override

@@ -53,7 +53,7 @@ public record EndpointAccess(
         return offered == null ? bound != null && keys.verify(bound, null) : secret.accepts(offered);
     }
 
-    /** Describes what a rejected request should have carried. */
+    /** Describes the credentials that a rejected request lacked. */
     String requirement() {
         if (signatureRequired) {
             return "Only coordinators may send requests here, with a valid " + Headers.ENDPOINT_SIGNATURE

@@ -38,7 +38,7 @@ final class ProvenPaths {
         this.ttl = ttl;
     }
 
-    /** Returns whether recent responses on the path have carried the header. */
+    /** Returns whether recent responses on the path have included the header. */
     synchronized boolean contains(String path) {
         PathState state = paths.get(path);
         boolean proven = state != null && state.proven() && !state.until().isOver();
@@ -48,7 +48,7 @@ final class ProvenPaths {
         return proven;
     }
 
-    /** Records that a response on the path carried the header. Has no effect while the path is distrusted. */
+    /** Records that a response on the path included the header. Has no effect while the path is distrusted. */
     synchronized void add(String path) {
         PathState state = paths.get(path);
         if (state == null || state.proven() || state.until().isOver()) {

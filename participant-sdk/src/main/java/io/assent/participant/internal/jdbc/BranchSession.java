@@ -68,7 +68,7 @@ final class BranchSession implements BranchAccess {
     /**
      * Returns a new handle.
      *
-     * @param user the user that the application asked for, or null
+     * @param user the user that the application requested, or null
      */
     Connection open(@Nullable String user) throws SQLException {
         if (user != null

@@ -24,7 +24,7 @@ final class H2Statements {
                             + " SEARCH_PATH STATEMENT_TIMEOUT CLIENT_ENCODING CLIENT_MIN_MESSAGES DATESTYLE NAMES")
                     .split(" "));
 
-    /** The look-behind tells the option from a table of the same name. */
+    /** The look-behind distinguishes the option from a table of the same name. */
     private static final Pattern TRANSACTIONAL_TABLE = Pattern.compile(
             "CREATE (CACHED |MEMORY )?(LOCAL |GLOBAL )?TEMP(ORARY)? TABLE .+(?<! EXISTS| FROM| JOIN|\\.) TRANSACTIONAL( AS .+)?");
 

@@ -21,7 +21,7 @@ final class PostgresSessionSettings implements SessionSettings {
             "(?:^|;)\\s*(?:SET|RESET)\\s+(?:(?:SESSION|LOCAL)\\s+)?\"?([\\w.]+)|\\bset_config\\s*\\(\\s*(?:'([\\w.]+)')?",
             Pattern.CASE_INSENSITIVE);
 
-    /** Words after SET that name no parameter, or one that cannot be restored in the same transaction. */
+    /** Keywords after SET that name no parameter, or one that cannot be restored in the same transaction. */
     private static final Pattern NOT_RESTORED =
             Pattern.compile("constraints|characteristics|authorization|transaction.*");
 
