@@ -3,8 +3,9 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
-import io.assent.protocol.AnswerIndex;
-import io.assent.protocol.AnswerIndex.Row;
+import io.assent.protocol.DocumentedResponse;
+import io.assent.protocol.ReferencePage;
+import io.assent.protocol.ResponseCoverage;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.util.EnumSet;
@@ -22,18 +23,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
-/** The index of all answers names a test for each answer that a coordinator can give, and agrees with the description. */
+/** Verifies that the REST reference is complete, agrees with the OpenAPI document, and has a test for each response. */
 @ApiTest
-class AnswerIndexTest {
+class RestApiReferenceTest {
 
-    private static final AnswerIndex INDEX =
-            AnswerIndex.under("Coordinator", "io.assent.coordinator", "io.assent.protocol");
+    private static final ReferencePage PAGE = ReferencePage.read("rest-api.md");
 
-    /** An operator who resolves a branch decides nothing. */
-    private static final Set<AbortReason.Code> NO_REASON_YET = EnumSet.of(AbortReason.Code.OPERATOR);
+    private static final ResponseCoverage COVERAGE =
+            ResponseCoverage.read("io.assent.coordinator", "io.assent.protocol");
 
-    /** What only nodes ask each other is no part of the description. */
-    private static final Set<String> BETWEEN_NODES = Set.of(
+    /** Never reported, because resolving a branch does not decide a transaction. */
+    private static final Set<AbortReason.Code> RESERVED_REASONS = EnumSet.of(AbortReason.Code.OPERATOR);
+
+    /** The routes between coordinators, which the OpenAPI document omits. */
+    private static final Set<String> INTERNAL_ROUTES = Set.of(
             "POST /v1/cluster/members",
             "GET /v1/acceptor",
             "POST /v1/acceptor/relays",
@@ -45,27 +48,48 @@ class AnswerIndexTest {
 
     private final Api api;
 
-    AnswerIndexTest(Api api) {
+    RestApiReferenceTest(Api api) {
         this.api = api;
     }
 
-    static List<Row> rows() {
-        return INDEX.rows();
+    static List<ResponseCoverage.Entry> entries() {
+        return COVERAGE.entries();
     }
 
     @ParameterizedTest
-    @MethodSource("rows")
-    void theTestsOfEachAnswerExistAndNameItsProblem(Row row) {
-        assertThat(INDEX.faults(row)).isEmpty();
+    @MethodSource("entries")
+    void listedTestsExistAndExpectTheProblemType(ResponseCoverage.Entry entry) {
+        assertThat(COVERAGE.violations(entry)).isEmpty();
     }
 
     @Test
-    void successesOfEachOperationAreThoseOfTheDescription() {
+    void documentedResponsesAreThoseThatHaveTests() {
+        assertThat(PAGE.responses()).containsExactlyInAnyOrderElementsOf(COVERAGE.responses());
+    }
+
+    @Test
+    void overviewListsEveryOperation() {
+        assertThat(PAGE.table("Operation"))
+                .map(cells -> cells.get(1))
+                .containsExactlyInAnyOrderElementsOf(described(status -> true).keySet());
+    }
+
+    @Test
+    void problemTableListsEveryTypeWithItsStatus() {
+        assertThat(PAGE.table("Problem type"))
+                .map(cells -> "urn:assent:problem:" + cells.get(0) + " " + cells.get(1))
+                .containsExactlyInAnyOrderElementsOf(Stream.of(ProblemType.values())
+                        .map(type -> type.urn() + " " + type.status())
+                        .toList());
+    }
+
+    @Test
+    void successStatusesEqualThoseOfTheOpenApiDocument() {
         assertThat(statuses(row -> row.problem().isEmpty())).isEqualTo(described(status -> status.startsWith("2")));
     }
 
     @Test
-    void problemsOfEachOperationAreAmongThoseOfTheDescription() {
+    void errorStatusesAreInTheOpenApiDocument() {
         Map<String, Set<String>> described = described(status -> true);
 
         statuses(row -> row.problem().isPresent())
@@ -74,16 +98,17 @@ class AnswerIndexTest {
     }
 
     @Test
-    void everyProblemReasonAndHeaderIsListed() {
+    void everyProblemTypeReasonAndHeaderIsDocumented() {
         Set<ProblemType> problems = EnumSet.range(ProblemType.INVALID_REQUEST, ProblemType.NOT_READY);
-        assertThat(rows().stream().flatMap(row -> row.problem().stream())).containsOnly(toArray(problems));
+        assertThat(PAGE.responses().stream().flatMap(row -> row.problem().stream()))
+                .containsOnly(toArray(problems));
 
-        Set<AbortReason.Code> reasons = EnumSet.complementOf(EnumSet.copyOf(NO_REASON_YET));
-        assertThat(INDEX.named("reason"))
+        Set<AbortReason.Code> reasons = EnumSet.complementOf(EnumSet.copyOf(RESERVED_REASONS));
+        assertThat(PAGE.names("reason"))
                 .containsExactlyInAnyOrderElementsOf(
                         reasons.stream().map(Enum::name).toList());
 
-        assertThat(INDEX.named("header"))
+        assertThat(PAGE.names("header"))
                 .contains(
                         Headers.FORWARDED,
                         Headers.LEADER,
@@ -98,14 +123,14 @@ class AnswerIndexTest {
         return problems.toArray(ProblemType[]::new);
     }
 
-    private static Map<String, Set<String>> statuses(Predicate<Row> wanted) {
-        return rows().stream()
-                .filter(Row::isOfOperation)
-                .filter(row -> !BETWEEN_NODES.contains(row.call()))
+    private static Map<String, Set<String>> statuses(Predicate<DocumentedResponse> wanted) {
+        return PAGE.responses().stream()
+                .filter(DocumentedResponse::isOfRoute)
+                .filter(row -> !INTERNAL_ROUTES.contains(row.request()))
                 .filter(row -> row.status().isPresent())
                 .filter(wanted)
                 .collect(Collectors.groupingBy(
-                        Row::call,
+                        DocumentedResponse::request,
                         TreeMap::new,
                         Collectors.mapping(row -> row.status().orElseThrow(), Collectors.toCollection(TreeSet::new))));
     }
