@@ -11,7 +11,7 @@
 
     <artifactId>assent-participant-sdk</artifactId>
     <name>Assent participant SDK</name>
-    <description>The Spring Boot starter for both roles, initiator and participant.</description>
+    <description>Spring Boot starter for services that initiate or take part in distributed transactions.</description>
 
     <properties>
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
@@ -62,7 +62,7 @@
             <artifactId>structured-fields</artifactId>
         </dependency>
 
-        <!-- What the application brings decides what the SDK configures. -->
+        <!-- Optional libraries. The SDK integrates with those that the application has. -->
         <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter-webmvc</artifactId>
@@ -174,7 +174,7 @@
 
     <profiles>
         <profile>
-            <!-- A build with -Dmaven.test.skip, such as that of ./demo, downloads none of this. -->
+            <!-- A build with -Dmaven.test.skip, such as that of ./demo, downloads none of these dependencies and plugins. -->
             <id>tests</id>
             <activation>
                 <property>
@@ -223,7 +223,7 @@
                     <artifactId>spring-boot-starter-restclient-test</artifactId>
                     <scope>test</scope>
                 </dependency>
-                <!-- A real tracer, but not Boot's configuration of it: only tests that make one have it. -->
+                <!-- A real tracer without Boot's auto-configuration, so that only tests that create it use it. -->
                 <dependency>
                     <groupId>io.micrometer</groupId>
                     <artifactId>micrometer-tracing-bridge-brave</artifactId>
@@ -321,7 +321,7 @@
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-dependency-plugin</artifactId>
                         <executions>
-                            <!-- Names the path of Mockito's jar for the agent below. -->
+                            <!-- Exposes the path of Mockito's jar as a property for test.agent. -->
                             <execution>
                                 <id>path-of-the-test-agent</id>
                                 <phase>process-test-classes</phase>
@@ -331,8 +331,39 @@
                             </execution>
                         </executions>
                     </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <configuration>
+                            <excludePackageNames>*.autoconfigure:*.internal.*</excludePackageNames>
+                            <doclint>all,-missing</doclint>
+                            <failOnWarnings>true</failOnWarnings>
+                            <quiet>true</quiet>
+                            <!-- Resolving links to other projects would need the network. -->
+                            <detectJavaApiLink>false</detectJavaApiLink>
+                            <detectOfflineLinks>false</detectOfflineLinks>
+                            <additionalJOptions>
+                                <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+                            </additionalJOptions>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>javadoc-for-users</id>
+                                <goals>
+                                    <goal>jar</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
                 </plugins>
             </build>
+        </profile>
+        <profile>
+            <!-- The default build has already checked the Javadoc. -->
+            <id>system</id>
+            <properties>
+                <maven.javadoc.skip>true</maven.javadoc.skip>
+            </properties>
         </profile>
     </profiles>
 </project>
