@@ -30,6 +30,9 @@ public class AllowedEndpoints {
     /** The maximum length of a cached URL. Longer URLs are checked every time, which bounds the cache's memory. */
     private static final int LONGEST_REMEMBERED = 1_024;
 
+    /** An IPv6 address or range in brackets, as in a URL. */
+    private static final Pattern BRACKETED = Pattern.compile("\\[(.*:.*)]");
+
     /** A host or bracketed IPv6 address, followed by a port. */
     private static final Pattern WITH_PORT = Pattern.compile("(?:([^:]+)|\\[(.+)]):([0-9]{1,5})");
 
@@ -41,6 +44,10 @@ public class AllowedEndpoints {
     private record Rule(HostRule host, @Nullable Integer port) {
 
         static Rule parse(String text) {
+            Matcher bracketed = BRACKETED.matcher(text.strip());
+            if (bracketed.matches()) {
+                return new Rule(HostRule.parse(bracketed.group(1)), null);
+            }
             Matcher parts = WITH_PORT.matcher(text.strip());
             return parts.matches()
                     ? new Rule(

@@ -26,6 +26,7 @@ class AllowedEndpointsTest {
         "bank:443, https://bank/x",
         "10.1.0.0/16:80, http://10.1.2.3/",
         "[::1]:8091, http://[::1]:8091/",
+        "[::1], http://[::1]:8091/",
         "10.1.0.0/16, http://10.1.255.7/",
         "10.1.2.3, http://10.1.2.3/",
         "0.0.0.0/0, http://8.8.8.8/",
@@ -57,6 +58,7 @@ class AllowedEndpointsTest {
         "10.1.0.0/16, http://10.1.0.1.example/",
         "0.0.0.0/0, http://localhost/",
         "0.0.0.0/0, http://[::1]/",
+        "[::1], http://[::2]/",
         "127.0.0.0/8, http://2130706433/",
         "127.0.0.0/8, http://127.1/",
         "127.0.0.0/8, http://0x7f.0.0.1/",
@@ -101,7 +103,19 @@ class AllowedEndpointsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"10.0.0.0/33", "10.0.0.0/x", "10.0.0.0/", "bank/8", "a b", "", "http://bank", "::1/129"})
+    @ValueSource(
+            strings = {
+                "10.0.0.0/33",
+                "10.0.0.0/x",
+                "10.0.0.0/",
+                "bank/8",
+                "a b",
+                "",
+                "http://bank",
+                "::1/129",
+                "[bank]",
+                "[]"
+            })
     void refusesARuleThatItCannotRead(String rule) {
         assertThatThrownBy(() -> new AllowedEndpoints(List.of(rule))).isInstanceOf(IllegalArgumentException.class);
     }
