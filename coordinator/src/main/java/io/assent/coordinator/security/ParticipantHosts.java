@@ -1,5 +1,6 @@
 package io.assent.coordinator.security;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -16,13 +17,13 @@ public final class ParticipantHosts {
     private final Map<String, AllowedEndpoints> byId = new HashMap<>();
 
     /** An environment variable loses the case and punctuation of an ID. Its pin must apply all the same. */
-    private final Map<String, AllowedEndpoints> byRelaxedId = new HashMap<>();
+    private final Map<String, List<AllowedEndpoints>> byRelaxedId = new HashMap<>();
 
     ParticipantHosts(Map<String, List<String>> pins) {
         new TreeMap<>(pins).forEach((id, hosts) -> {
             AllowedEndpoints endpoints = AllowedEndpoints.of(PROPERTY + "." + id, hosts);
             byId.put(id, endpoints);
-            byRelaxedId.put(relaxed(id), endpoints);
+            byRelaxedId.computeIfAbsent(relaxed(id), any -> new ArrayList<>()).add(endpoints);
         });
     }
 
@@ -30,12 +31,17 @@ public final class ParticipantHosts {
         return PUNCTUATION.matcher(id).replaceAll("").toLowerCase(Locale.ROOT);
     }
 
-    /** Returns whether the participant may be reached at the endpoint URL. */
+    /**
+     * Returns whether the participant may be reached at the endpoint URL. An ID without an exact pin must satisfy every
+     * pin that may have been meant for it, so that it cannot gain the hosts of a similarly named participant.
+     */
     public boolean permits(String participant, String endpoint) {
         if (byId.isEmpty()) {
             return true;
         }
-        AllowedEndpoints pinned = byId.getOrDefault(participant, byRelaxedId.get(relaxed(participant)));
-        return pinned == null || pinned.refuses(endpoint).isEmpty();
+        AllowedEndpoints exact = byId.get(participant);
+        List<AllowedEndpoints> pins =
+                exact == null ? byRelaxedId.getOrDefault(relaxed(participant), List.of()) : List.of(exact);
+        return pins.stream().allMatch(pin -> pin.refuses(endpoint).isEmpty());
     }
 }

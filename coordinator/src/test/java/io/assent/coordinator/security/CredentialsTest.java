@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -97,6 +98,18 @@ class CredentialsTest {
         assertThat(credentials.forParticipants(SHOP, List.of(participant))).isEmpty();
         assertThat(credentials.forParticipants(BANK, List.of(participant))).hasSize(2);
         assertThat(credentials.forParticipants(SHOP, List.of("shop"))).hasSize(2);
+    }
+
+    @Test
+    void similarIdsKeepTheirOwnPinsAndAThirdMustSatisfyBoth() {
+        ParticipantHosts hosts = new ParticipantHosts(Map.of("bank-a", List.of("bank"), "bank_a", List.of("shop")));
+
+        assertThat(hosts.permits("bank-a", BANK)).isTrue();
+        assertThat(hosts.permits("bank-a", SHOP)).isFalse();
+        assertThat(hosts.permits("bank_a", SHOP)).isTrue();
+        assertThat(hosts.permits("bank_a", BANK)).isFalse();
+        assertThat(hosts.permits("BankA", BANK)).isFalse();
+        assertThat(hosts.permits("BankA", SHOP)).isFalse();
     }
 
     @Test
