@@ -134,7 +134,11 @@ final class BatchReader {
     }
 
     private String text() {
-        byte[] text = new byte[size()];
+        int length = size();
+        if (length < 0 || length > bytes.remaining()) {
+            throw new IllegalArgumentException("Invalid string length " + length + " in a history batch");
+        }
+        byte[] text = new byte[length];
         bytes.get(text);
         return new String(text, StandardCharsets.UTF_8);
     }

@@ -28,6 +28,9 @@ record Finished(Transaction transaction, Timeline timeline) {
     }
 
     private static boolean isSlow(Transaction transaction) {
+        if (transaction.decidedAt() == 0) { // Most aborts have no decision time.
+            return transaction.deadline() != 0 && transaction.completedAt() > transaction.deadline();
+        }
         return transaction.completedAt() - transaction.decidedAt() >= Situation.SLOW_MILLIS
                 || transaction.deadline() != 0 && transaction.decidedAt() > transaction.deadline();
     }

@@ -1,6 +1,7 @@
 package io.assent.coordinator.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
@@ -91,7 +92,7 @@ class HistoryTest {
                 1,
                 NOW + number,
                 NOW + 30_000,
-                NOW + number + 20,
+                committed ? NOW + number + 20 : 0, // An abort before the prepare phase has no decision time.
                 NOW + number + 40);
     }
 
@@ -172,6 +173,15 @@ class HistoryTest {
         history.destroy();
 
         assertThat(newestFirst(history)).containsExactly(id(3));
+    }
+
+    @Test
+    void rejectsAStringThatIsLongerThanItsBatch() {
+        byte[] damaged = {BatchWriter.VERSION, 1, -1, -1, -1, -1, 7};
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> BatchReader.read(damaged))
+                .withMessageContaining("Invalid string length 2147483647");
     }
 
     @Test
