@@ -12,15 +12,13 @@ import org.springframework.http.HttpHeaders;
  *
  * @param secret the value of {@code assent.security.secret}, or {@code null}
  * @param signatureRequired whether only a signature identifies a coordinator. Otherwise the secret does too.
- * @param secretSharedWithAll see {@link PeerSecret#sharedWithAll}
- * @param peers whether other members of a transaction may send inquiries
+ * @param peerSecret authenticates the inquiries of other members of a transaction, or {@code null} to reject them
  */
 public record EndpointAccess(
         @Nullable RotatingSecret secret,
         CoordinatorKeys keys,
         boolean signatureRequired,
-        boolean secretSharedWithAll,
-        boolean peers) {
+        @Nullable PeerSecret peerSecret) {
 
     enum Sender {
         COORDINATOR,
@@ -32,9 +30,7 @@ public record EndpointAccess(
         if (isCoordinator(request)) {
             return Sender.COORDINATOR;
         }
-        boolean peer = peers
-                && secret != null
-                && new PeerSecret(secret, secretSharedWithAll).authenticates(request, keys.endpoints());
+        boolean peer = peerSecret != null && peerSecret.authenticates(request, keys.endpoints());
         return peer ? Sender.PEER : Sender.UNKNOWN;
     }
 

@@ -47,8 +47,9 @@ class BranchEndpointTest {
     private static EndpointAccess access(@Nullable String secret, boolean signatureRequired, boolean peers) {
         CoordinatorKeys keys =
                 new CoordinatorKeys("bank-a", List::of, mock(CoordinatorClient.class), InstantSource.system());
+        RotatingSecret shared = secret == null ? null : RotatingSecret.fixed(secret);
         return new EndpointAccess(
-                secret == null ? null : RotatingSecret.fixed(secret), keys, signatureRequired, true, peers);
+                shared, keys, signatureRequired, peers && shared != null ? new PeerSecret(shared, true) : null);
     }
 
     private static MockHttpServletResponse post(BranchEndpoint endpoint, String body, @Nullable String authorization) {
