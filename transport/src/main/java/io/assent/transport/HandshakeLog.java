@@ -6,7 +6,6 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.util.StringUtils;
 
 /** Logs failed TLS handshakes. Clients retry, so each peer is reported at most once per interval. */
 final class HandshakeLog {
@@ -29,12 +28,13 @@ final class HandshakeLog {
 
     void failed(String peer, Throwable failure) {
         if (isDue(peer)) {
+            // The text may quote the peer's certificate.
             LOG.warn(
                     "The TLS handshake with {} failed: {}. Check the certificates and trusted authorities of both"
                             + " sides. This side is configured by {}.",
-                    singleLine(peer),
-                    singleLine(
-                            NestedExceptionUtils.getMostSpecificCause(failure).toString()),
+                    RemoteText.singleLine(peer, MAX_MESSAGE_LENGTH),
+                    RemoteText.singleLine(
+                            NestedExceptionUtils.getMostSpecificCause(failure).toString(), MAX_MESSAGE_LENGTH),
                     property);
         }
     }
@@ -46,10 +46,5 @@ final class HandshakeLog {
             reported.clear();
         }
         return reported.size() < MAX_PEERS && reported.add(peer);
-    }
-
-    /** The text may quote the peer's certificate. */
-    private static String singleLine(String text) {
-        return StringUtils.truncate(text.replaceAll("\\p{Cntrl}+", " "), MAX_MESSAGE_LENGTH);
     }
 }

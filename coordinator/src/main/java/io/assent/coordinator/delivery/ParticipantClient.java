@@ -4,6 +4,7 @@ import io.assent.coordinator.delivery.DeliveryResult.Result;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.message.Message;
+import io.assent.transport.RemoteText;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -219,8 +220,7 @@ final class ParticipantClient implements AutoCloseable {
         if (message == null || message.isBlank()) {
             return "";
         }
-        String line = message.replaceAll("\\p{Cntrl}+", " ");
-        return " (" + (line.length() <= MAX_DETAIL ? line : line.substring(0, MAX_DETAIL) + "…") + ")";
+        return " (" + RemoteText.singleLine(message, MAX_DETAIL) + ")";
     }
 
     private static String seconds(Duration duration) {
