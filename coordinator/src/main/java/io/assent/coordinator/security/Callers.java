@@ -52,8 +52,9 @@ public final class Callers {
     /**
      * Creates an instance from the configuration.
      *
-     * @throws StartupRefusedException if a secret is too weak, unreadable or used twice, if a client or the token
-     *     configuration is not valid, or if two-person resolution is enabled although callers cannot be told apart
+     * @throws io.assent.transport.SecurityPropertyException if a secret is too weak or unreadable
+     * @throws StartupRefusedException if a secret is used twice, if a client or the token configuration is not valid,
+     *     or if two-person resolution is enabled although callers are not identified individually
      */
     public static Callers of(SecurityProperties properties, SslBundles bundles) {
         return of(properties, bundles, System::nanoTime);
@@ -61,7 +62,7 @@ public final class Callers {
 
     static Callers of(SecurityProperties properties, SslBundles bundles, LongSupplier nanos) {
         RotatingSecret shared =
-                Secrets.read("assent.security.secret", properties.secret(), properties.secretFile(), nanos);
+                RotatingSecret.of("assent.security.secret", properties.secret(), properties.secretFile(), nanos);
         List<Client> clients = ClientReader.read(properties.clients(), nanos);
         List<BearerToken> seen = new ArrayList<>();
         if (shared != null) {

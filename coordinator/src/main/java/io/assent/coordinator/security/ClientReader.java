@@ -38,7 +38,7 @@ final class ClientReader {
                     setting + ".name is \"" + name + "\", which another client already uses.",
                     "Give each client a unique name. One client may have two secrets.");
             checkRights(client, setting);
-            RotatingSecret secret = Secrets.read(setting + ".secret", client.secret(), client.secretFile(), nanos);
+            RotatingSecret secret = RotatingSecret.of(setting + ".secret", client.secret(), client.secretFile(), nanos);
             require(
                     secret != null || client.certificate() != null,
                     setting + " has no secret.",

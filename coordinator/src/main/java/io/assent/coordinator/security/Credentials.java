@@ -39,7 +39,8 @@ public final class Credentials {
     /**
      * Returns the configured credentials.
      *
-     * @throws StartupRefusedException if the participant secret or a host rule is not valid
+     * @throws io.assent.transport.SecurityPropertyException if the participant secret is not usable
+     * @throws StartupRefusedException if a host rule is not valid
      */
     public static Credentials of(SecurityProperties properties, Callers callers) {
         return new Credentials(

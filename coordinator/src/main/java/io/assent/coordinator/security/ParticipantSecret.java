@@ -30,7 +30,7 @@ final class ParticipantSecret {
 
     /** Returns the participant secret, which defaults to the shared secret, or {@code null} if there is neither. */
     static @Nullable ParticipantSecret of(SecurityProperties properties, Callers callers) {
-        RotatingSecret own = Secrets.read(
+        RotatingSecret own = RotatingSecret.of(
                 "assent.security.participant-secret",
                 properties.participantSecret(),
                 properties.participantSecretFile(),

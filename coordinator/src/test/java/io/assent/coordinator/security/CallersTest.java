@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.transport.BearerToken;
 import io.assent.transport.RotatingSecret;
+import io.assent.transport.SecurityPropertyException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,7 +82,7 @@ class CallersTest {
     @ValueSource(strings = {"", "short", "0123456789abcdef0123456789abcde", "with space 0123456789abcdef0123456789"})
     void refusesToStartWithAWeakOneAndDoesNotShowIt(String weak) {
         assertThatThrownBy(() -> TestSecurity.callers(settings(weak, null)))
-                .isInstanceOf(StartupRefusedException.class)
+                .isInstanceOf(SecurityPropertyException.class)
                 .satisfies(e -> assertThat(weak.isEmpty() || !e.getMessage().contains(weak))
                         .isTrue());
     }
@@ -94,9 +94,9 @@ class CallersTest {
         assertThat(TestSecurity.callers(settings(null, file)).identify("Bearer " + SECRET))
                 .isEqualTo(Caller.SHARED);
         assertThatThrownBy(() -> TestSecurity.callers(settings(SECRET, file)))
-                .isInstanceOf(StartupRefusedException.class);
+                .isInstanceOf(SecurityPropertyException.class);
         assertThatThrownBy(() -> TestSecurity.callers(settings(null, directory.resolve("missing"))))
-                .isInstanceOf(StartupRefusedException.class);
+                .isInstanceOf(SecurityPropertyException.class);
     }
 
     @Test

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.transport.SecurityPropertyException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** With which clients a coordinator starts, and what it says when it does not. */
@@ -24,6 +24,17 @@ class ClientSettingsTest {
 
     private static SecurityProperties.Client client(List<Role> roles, String... participants) {
         return new SecurityProperties.Client("shop", "shop-" + SECRET, null, null, roles, List.of(participants));
+    }
+
+    private static void assertSecretRejected(String description, String action, SecurityProperties.Client client) {
+        var settings = TestSecurity.properties("shared-" + SECRET, null, List.of(GOOD, client), null);
+        assertThatThrownBy(() -> TestSecurity.callers(settings))
+                .isInstanceOfSatisfying(SecurityPropertyException.class, failure -> {
+                    assertThat(failure.description()).contains(description);
+                    assertThat(failure.action()).contains(action);
+                })
+                .message()
+                .doesNotContain(SECRET);
     }
 
     private static void assertRefused(String sentence, String action, SecurityProperties.Client client) {
@@ -49,30 +60,32 @@ class ClientSettingsTest {
         assertRefused("clients[1].name is \"bank\"", "a unique name", client("bank", "shop-" + SECRET));
     }
 
+    @Test
+    void aSecretIsLong() {
+        assertSecretRejected("clients[1].secret has 5 characters", "", client("shop", "short"));
+        assertSecretRejected("has 3 characters", "", client("shop", "one two"));
+    }
+
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "short | A secret in assent.security.clients[1].secret has 5 characters",
-                "one two | has 3 characters",
-                "bank-0123456789abcdef0123456789abcdef | same secret as another client",
-                "shared-0123456789abcdef0123456789abcdef | same secret as another client or as assent.security.secret"
-            })
-    void aSecretIsLongAndNobodyElses(String secret, String sentence) {
-        assertRefused(sentence, "", client("shop", secret));
+    @ValueSource(strings = {"bank-", "shared-"})
+    void aSecretIsUnique(String prefix) {
+        assertRefused(
+                "same secret as another client or as assent.security.secret",
+                "a unique secret",
+                client("shop", prefix + SECRET));
     }
 
     @Test
     void thereAreOneOrTwoSecretsInOnePlace() {
         String three = "a-" + SECRET + " b-" + SECRET + " c-" + SECRET;
-        assertRefused("clients[1].secret has 3 secrets", "or two", client("shop", three));
+        assertSecretRejected("clients[1].secret has 3 secrets", "or two", client("shop", three));
         assertRefused("clients[1] has no secret", "clients[1].secret-file", client("shop", null));
-        assertRefused(
+        assertSecretRejected(
                 "clients[1].secret-file are both set",
                 "Remove one",
                 new SecurityProperties.Client(
                         "shop", "a-" + SECRET, Path.of("x"), null, List.of(Role.NODE), List.of()));
-        assertRefused(
+        assertSecretRejected(
                 "clients[1].secret-file names no-such-file, which cannot be read",
                 "Name a text file",
                 new SecurityProperties.Client(
@@ -104,7 +117,7 @@ class ClientSettingsTest {
         var settings = TestSecurity.properties(null, null, List.of(), "hunter2");
 
         assertThatThrownBy(() -> Credentials.of(settings, TestSecurity.callers(settings)))
-                .isInstanceOf(StartupRefusedException.class)
+                .isInstanceOf(SecurityPropertyException.class)
                 .hasMessageContaining("assent.security.participant-secret has 7 characters");
     }
 }
