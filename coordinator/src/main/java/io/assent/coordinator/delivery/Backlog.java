@@ -17,47 +17,47 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The message queue of one {@link Lane}, holding only the latest message for each branch.
+ * The message queue of one {@link EndpointQueue}, holding only the latest message for each branch.
  *
- * <p>A message is <em>ready</em> (waiting to be sent, in FIFO order), <em>resting</em> (backing off after it was
- * delivered but not answered) or in flight.
+ * <p>A message is <em>ready</em> (waiting to be sent, in FIFO order), <em>delayed</em> (backing off after it was
+ * delivered but received no reply) or in flight.
  *
- * <p>Not thread-safe. Guarded by the lock of its lane.
+ * <p>Not thread-safe. Guarded by the lock of its endpoint queue.
  */
 final class Backlog {
 
     /** The backoff step by which every delay has reached its maximum. */
-    private static final int LAST_STEP = 64;
+    private static final int MAX_BACKOFF_STEP = 64;
 
     private final int capacity;
     private final long abortLifetime;
-    private final IntervalFunction rests;
-    private final Map<BranchKey, Pending> newest = new HashMap<>();
-    private final LinkedHashSet<Pending> ready = new LinkedHashSet<>();
-    private final TreeSet<Pending> resting =
-            new TreeSet<>(Comparator.comparingLong((Pending p) -> p.restsUntil).thenComparing(p -> p.number));
-    private int prepares;
-    private long taken;
+    private final IntervalFunction resendBackoff;
+    private final Map<BranchKey, PendingMessage> latestByBranch = new HashMap<>();
+    private final LinkedHashSet<PendingMessage> ready = new LinkedHashSet<>();
+    private final TreeSet<PendingMessage> delayed = new TreeSet<>(
+            Comparator.comparingLong((PendingMessage p) -> p.resendAt).thenComparing(p -> p.sequence));
+    private int prepareCount;
+    private long nextSequence;
 
     /** Identifies a branch. A newer message replaces one with the same key, and replies are matched by it. */
     record BranchKey(TransactionId transaction, String branch) {}
 
     /** A queued message and its delivery state. */
-    static final class Pending {
+    static final class PendingMessage {
         private final Outbound outbound;
         private final Listener listener;
-        private final long number;
+        private final long sequence;
         private final long offeredAt;
         private final int length;
-        private int tries;
+        private int attempts;
         private boolean withdrawn;
-        private int unanswered;
-        private long restsUntil;
+        private int missedReplies;
+        private long resendAt;
 
-        Pending(Outbound outbound, Listener listener, long number, long now) {
+        PendingMessage(Outbound outbound, Listener listener, long sequence, long now) {
             this.outbound = outbound;
             this.listener = listener;
-            this.number = number;
+            this.sequence = sequence;
             offeredAt = now;
             length = BatchCodec.lengthOf(outbound.message());
         }
@@ -84,13 +84,13 @@ final class Backlog {
         }
 
         /** Returns the number of send attempts. */
-        int tries() {
-            return tries;
+        int attempts() {
+            return attempts;
         }
 
-        /** Returns how often this message was delivered without being answered. */
-        int unanswered() {
-            return unanswered;
+        /** Returns how often this message was delivered without receiving a reply. */
+        int missedReplies() {
+            return missedReplies;
         }
 
         /** Returns the URL to use when the endpoint refuses connections, or {@code null} if this message has none. */
@@ -110,46 +110,46 @@ final class Backlog {
     Backlog(DeliveryProperties settings) {
         capacity = settings.laneCapacity();
         abortLifetime = settings.abortLifetime().toMillis();
-        rests = IntervalFunction.ofExponentialBackoff(settings.resendDelay(), 2, settings.resendMaxDelay());
+        resendBackoff = IntervalFunction.ofExponentialBackoff(settings.resendDelay(), 2, settings.resendMaxDelay());
     }
 
-    /** Returns the number of ready and resting messages. */
-    int waiting() {
-        return ready.size() + resting.size();
+    /** Returns the number of ready and delayed messages. */
+    int queuedCount() {
+        return ready.size() + delayed.size();
     }
 
     boolean isHalfEmpty() {
-        return waiting() <= capacity / 2;
+        return queuedCount() <= capacity / 2;
     }
 
     /** Returns whether there are no messages, including messages in flight. */
     boolean isEmpty() {
-        return newest.isEmpty();
+        return latestByBranch.isEmpty();
     }
 
-    boolean isReady() {
+    boolean hasReady() {
         return !ready.isEmpty();
     }
 
     /** Returns the ready messages, oldest first. */
-    Iterable<Pending> ready() {
+    Iterable<PendingMessage> ready() {
         return ready;
     }
 
-    /** Returns whether a ready or resting message is a PREPARE. */
+    /** Returns whether a ready or delayed message is a PREPARE. */
     boolean hasPrepare() {
-        return prepares > 0;
+        return prepareCount > 0;
     }
 
     /** Returns whether all messages are ABORTs, which participants can do without. */
     boolean hasOnlyAborts() {
-        return newest.values().stream().allMatch(pending -> pending.message() instanceof Message.Abort);
+        return latestByBranch.values().stream().allMatch(pending -> pending.message() instanceof Message.Abort);
     }
 
-    /** Returns the time at which the next resting message becomes ready, or {@code null} if none is resting. */
+    /** Returns the time at which the next delayed message becomes ready, or {@code null} if none is delayed. */
     @Nullable
-    Long nextAwakening() {
-        return resting.isEmpty() ? null : resting.first().restsUntil;
+    Long nextResendAt() {
+        return delayed.isEmpty() ? null : delayed.first().resendAt;
     }
 
     /**
@@ -160,25 +160,25 @@ final class Backlog {
     boolean offer(Outbound outbound, Listener listener, long now) {
         Message message = outbound.message();
         BranchKey branch = new BranchKey(message.transaction(), message.branch());
-        Pending known = newest.get(branch);
-        boolean same = known != null && known.listener == listener && known.outbound.equals(outbound);
+        PendingMessage existing = latestByBranch.get(branch);
+        boolean same = existing != null && existing.listener == listener && existing.outbound.equals(outbound);
         if (same) {
             return true;
         }
-        boolean takesItsPlace = known != null && stopWaiting(known);
-        if (!takesItsPlace && waiting() >= capacity) {
+        boolean replaced = existing != null && dequeue(existing);
+        if (!replaced && queuedCount() >= capacity) {
             return false;
         }
-        Pending pending = new Pending(outbound, listener, taken++, now);
-        newest.put(branch, pending);
+        PendingMessage pending = new PendingMessage(outbound, listener, nextSequence++, now);
+        latestByBranch.put(branch, pending);
         enqueue(pending);
         return true;
     }
 
-    /** Moves resting messages whose backoff has elapsed to the ready queue. */
-    void awaken(long now) {
-        while (!resting.isEmpty() && resting.first().restsUntil <= now) {
-            ready.add(resting.pollFirst());
+    /** Moves delayed messages whose backoff has elapsed to the ready queue. */
+    void promoteDue(long now) {
+        while (!delayed.isEmpty() && delayed.first().resendAt <= now) {
+            ready.add(delayed.pollFirst());
         }
     }
 
@@ -188,38 +188,38 @@ final class Backlog {
      *
      * @param count the maximum number of messages
      * @param size the maximum size in bytes, which the first message may exceed
-     * @param wanted selects the messages to take
+     * @param filter selects the messages to take
      */
-    List<Pending> take(int count, long size, Predicate<Pending> wanted, long now) {
-        List<Pending> load = new ArrayList<>();
+    List<PendingMessage> take(int count, long size, Predicate<PendingMessage> filter, long now) {
+        List<PendingMessage> batch = new ArrayList<>();
         long length = 0;
-        Iterator<Pending> oldest = ready.iterator();
-        while (oldest.hasNext() && load.size() < count) {
-            Pending pending = oldest.next();
-            boolean pointless = isPointless(pending, now);
-            if (!pointless && !wanted.test(pending)) {
+        Iterator<PendingMessage> oldest = ready.iterator();
+        while (oldest.hasNext() && batch.size() < count) {
+            PendingMessage pending = oldest.next();
+            boolean obsolete = isObsolete(pending, now);
+            if (!obsolete && !filter.test(pending)) {
                 continue;
             }
-            if (!pointless && !load.isEmpty() && length + pending.length > size) {
+            if (!obsolete && !batch.isEmpty() && length + pending.length > size) {
                 break;
             }
             oldest.remove();
             countPrepare(pending, -1);
-            if (pointless) {
-                newest.remove(pending.branch());
+            if (obsolete) {
+                latestByBranch.remove(pending.branch());
             } else {
-                pending.tries++;
+                pending.attempts++;
                 length += pending.length;
-                load.add(pending);
+                batch.add(pending);
             }
         }
-        return load;
+        return batch;
     }
 
-    private boolean isPointless(Pending pending, long now) {
+    private boolean isObsolete(PendingMessage pending, long now) {
         return switch (pending.message()) {
             case Message.Prepare prepare -> now >= prepare.deadline();
-            case Message.Abort abort -> pending.tries > 0 && now - pending.offeredAt >= abortLifetime;
+            case Message.Abort abort -> pending.attempts > 0 && now - pending.offeredAt >= abortLifetime;
             case Message.PreCommit m -> false;
             case Message.Commit m -> false;
             case Message.CommitOnePhase m -> false;
@@ -227,74 +227,76 @@ final class Backlog {
         };
     }
 
-    /** Removes an in-flight message that has been answered. */
-    void answered(Pending pending) {
-        newest.remove(pending.branch(), pending);
+    /** Removes an in-flight message that has received its reply. */
+    void markReplied(PendingMessage pending) {
+        latestByBranch.remove(pending.branch(), pending);
     }
 
-    /** Schedules a resend, with exponential backoff, of an in-flight message that was delivered but not answered. */
-    void unanswered(Pending pending, long now) {
-        pending.unanswered++;
-        if (isNewest(pending)) {
-            pending.restsUntil = now + rests.apply(Math.min(pending.unanswered, LAST_STEP));
-            resting.add(pending);
+    /**
+     * Schedules a resend, with exponential backoff, of an in-flight message that was delivered but received no reply.
+     */
+    void scheduleResend(PendingMessage pending, long now) {
+        pending.missedReplies++;
+        if (isLatest(pending)) {
+            pending.resendAt = now + resendBackoff.apply(Math.min(pending.missedReplies, MAX_BACKOFF_STEP));
+            delayed.add(pending);
             countPrepare(pending, 1);
         }
     }
 
     /** Returns an in-flight message whose request failed to the end of the ready queue. */
-    void undelivered(Pending pending) {
-        if (isNewest(pending)) {
+    void requeue(PendingMessage pending) {
+        if (isLatest(pending)) {
             enqueue(pending);
         }
     }
 
-    private boolean isNewest(Pending pending) {
-        return newest.get(pending.branch()) == pending;
+    private boolean isLatest(PendingMessage pending) {
+        return latestByBranch.get(pending.branch()) == pending;
     }
 
     /** Removes all messages of the given listener. */
     void withdraw(Listener listener) {
-        newest.values().removeIf(pending -> {
-            boolean its = pending.listener == listener;
-            if (its) {
+        latestByBranch.values().removeIf(pending -> {
+            boolean owned = pending.listener == listener;
+            if (owned) {
                 pending.withdrawn = true;
-                stopWaiting(pending);
+                dequeue(pending);
             }
-            return its;
+            return owned;
         });
     }
 
     /** Removes the listener's message for one branch. If it is in flight, it is not retried. */
     void withdraw(BranchKey branch, Listener listener) {
-        Pending pending = newest.get(branch);
+        PendingMessage pending = latestByBranch.get(branch);
         if (pending != null && pending.listener == listener) {
-            newest.remove(branch);
-            stopWaiting(pending);
+            latestByBranch.remove(branch);
+            dequeue(pending);
         }
     }
 
     /** Marks an in-flight message as withdrawn if it belongs to the listener, even if a newer one has replaced it. */
-    static void withdraw(Pending pending, Listener listener) {
+    static void withdraw(PendingMessage pending, Listener listener) {
         pending.withdrawn |= pending.listener == listener;
     }
 
-    private void enqueue(Pending pending) {
+    private void enqueue(PendingMessage pending) {
         ready.add(pending);
         countPrepare(pending, 1);
     }
 
-    private boolean stopWaiting(Pending pending) {
-        boolean waited = ready.remove(pending) || resting.remove(pending);
-        if (waited) {
+    private boolean dequeue(PendingMessage pending) {
+        boolean removed = ready.remove(pending) || delayed.remove(pending);
+        if (removed) {
             countPrepare(pending, -1);
         }
-        return waited;
+        return removed;
     }
 
-    private void countPrepare(Pending pending, int change) {
+    private void countPrepare(PendingMessage pending, int change) {
         if (pending.message() instanceof Message.Prepare) {
-            prepares += change;
+            prepareCount += change;
         }
     }
 }

@@ -20,7 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class BatchCodec {
 
     /** The maximum size in bytes of a request's envelope, including its horizons. */
-    static final int FRAME_BYTES = 16 * 1024;
+    static final int ENVELOPE_BYTES = 16 * 1024;
 
     private static final int MAX_HORIZONS = 256;
 
@@ -43,8 +43,8 @@ final class BatchCodec {
     byte[] encode(List<Message> messages, List<String> horizons, long now) {
         List<MessageForm> forms =
                 messages.stream().map(message -> MessageForm.of(message, now)).toList();
-        List<String> some = horizons.stream().limit(MAX_HORIZONS).toList();
-        return json.writeValueAsBytes(new MessageBatch(forms, some.isEmpty() ? null : some));
+        List<String> limitedHorizons = horizons.stream().limit(MAX_HORIZONS).toList();
+        return json.writeValueAsBytes(new MessageBatch(forms, limitedHorizons.isEmpty() ? null : limitedHorizons));
     }
 
     /**
@@ -57,7 +57,7 @@ final class BatchCodec {
         try {
             forms = json.readValue(body, ReplyBatch.class).replies();
         } catch (JacksonException e) {
-            forms = readOneByOne(body);
+            forms = readIndividually(body);
         }
         return forms == null
                 ? List.of()
@@ -69,7 +69,7 @@ final class BatchCodec {
     }
 
     /** Parses each reply separately, so that one in the format of a later version does not invalidate the others. */
-    private List<ReplyForm> readOneByOne(byte[] body) {
+    private List<ReplyForm> readIndividually(byte[] body) {
         JsonNode replies = json.readTree(body).required("replies");
         return replies.valueStream()
                 .map(this::readOne)

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** Reads a response body into memory up to a size limit. A larger response fails, and its connection is closed. */
 public final class BoundedBody implements BodySubscriber<byte[]> {
 
-    private final BodySubscriber<byte[]> target = BodySubscribers.ofByteArray();
+    private final BodySubscriber<byte[]> delegate = BodySubscribers.ofByteArray();
     private final long limit;
     private long received;
-    private boolean over;
+    private boolean limitExceeded;
     private @Nullable Subscription subscription;
 
     /** Signals that a response exceeded the size limit. */
@@ -36,43 +36,43 @@ public final class BoundedBody implements BodySubscriber<byte[]> {
 
     @Override
     public CompletionStage<byte[]> getBody() {
-        return target.getBody();
+        return delegate.getBody();
     }
 
     @Override
     public void onSubscribe(Subscription newSubscription) {
         subscription = newSubscription;
-        target.onSubscribe(newSubscription);
+        delegate.onSubscribe(newSubscription);
     }
 
     @Override
     public void onNext(List<ByteBuffer> buffers) {
-        if (over) {
+        if (limitExceeded) {
             return;
         }
         received += buffers.stream().mapToLong(ByteBuffer::remaining).sum();
         if (received <= limit) {
-            target.onNext(buffers);
+            delegate.onNext(buffers);
             return;
         }
-        over = true;
+        limitExceeded = true;
         if (subscription != null) {
             subscription.cancel();
         }
-        target.onError(new TooLongException(limit));
+        delegate.onError(new TooLongException(limit));
     }
 
     @Override
     public void onError(Throwable error) {
-        if (!over) {
-            target.onError(error);
+        if (!limitExceeded) {
+            delegate.onError(error);
         }
     }
 
     @Override
     public void onComplete() {
-        if (!over) {
-            target.onComplete();
+        if (!limitExceeded) {
+            delegate.onComplete();
         }
     }
 }

@@ -17,35 +17,38 @@ import java.util.concurrent.TimeUnit;
  * Manages one circuit, consisting of a bulkhead and a circuit breaker, for each endpoint URL in use. Both are
  * registered under the URL, which exposes them to metrics.
  *
- * <p>Two lanes share a circuit if the endpoint of one is the fallback of the other.
+ * <p>Two endpoint queues share a circuit if the endpoint of one is the fallback of the other.
  */
 final class CircuitBreakers {
 
     /** How long a breaker stays open. Must not exceed the maximum retry delay of a PREPARE. */
-    private static final Duration OPEN = Duration.ofSeconds(1);
+    private static final Duration OPEN_DURATION = Duration.ofSeconds(1);
 
-    /** The polling interval for a permit that another lane holds. A lane notices at once when it releases its own. */
-    private static final long ASK_AGAIN_MILLIS = 20;
+    /**
+     * The polling interval for a permit that another endpoint queue holds. An endpoint queue notices at once when it
+     * releases its own.
+     */
+    private static final long PERMIT_POLL_MILLIS = 20;
 
     private final BulkheadRegistry bulkheads;
     private final CircuitBreakerRegistry breakers;
-    private final BulkheadConfig permits;
-    private final CircuitBreakerConfig breaking;
+    private final BulkheadConfig bulkheadConfig;
+    private final CircuitBreakerConfig breakerConfig;
     private final Map<String, Circuit> circuits = new HashMap<>();
 
     CircuitBreakers(BulkheadRegistry bulkheads, CircuitBreakerRegistry breakers, int requestsPerEndpoint) {
         this.bulkheads = bulkheads;
         this.breakers = breakers;
-        permits = BulkheadConfig.custom()
+        bulkheadConfig = BulkheadConfig.custom()
                 .maxConcurrentCalls(requestsPerEndpoint)
                 .maxWaitDuration(Duration.ZERO)
                 .build();
-        breaking = CircuitBreakerConfig.custom()
+        breakerConfig = CircuitBreakerConfig.custom()
                 .slidingWindow(10, 5, SlidingWindowType.COUNT_BASED)
                 .failureRateThreshold(50)
-                .waitDurationInOpenState(OPEN)
+                .waitDurationInOpenState(OPEN_DURATION)
                 .permittedNumberOfCallsInHalfOpenState(1)
-                .recordResult(result -> result instanceof DeliveryResult answer && !answer.isOk())
+                .recordResult(result -> result instanceof DeliveryResult deliveryResult && !deliveryResult.isOk())
                 .build();
     }
 
@@ -53,15 +56,16 @@ final class CircuitBreakers {
     synchronized Circuit acquire(String endpoint) {
         Circuit circuit = circuits.computeIfAbsent(
                 endpoint,
-                name -> new Circuit(name, bulkheads.bulkhead(name, permits), breakers.circuitBreaker(name, breaking)));
-        circuit.users++;
+                name -> new Circuit(
+                        name, bulkheads.bulkhead(name, bulkheadConfig), breakers.circuitBreaker(name, breakerConfig)));
+        circuit.referenceCount++;
         return circuit;
     }
 
     /** Releases a circuit. After the last release, it is removed from the registries together with its metrics. */
     synchronized void release(Circuit circuit) {
-        circuit.users--;
-        if (circuit.users == 0) {
+        circuit.referenceCount--;
+        if (circuit.referenceCount == 0) {
             circuits.remove(circuit.name);
             bulkheads.remove(circuit.name);
             breakers.remove(circuit.name);
@@ -73,7 +77,7 @@ final class CircuitBreakers {
         private final String name;
         private final Bulkhead bulkhead;
         private final CircuitBreaker breaker;
-        private int users;
+        private int referenceCount;
 
         Circuit(String name, Bulkhead bulkhead, CircuitBreaker breaker) {
             this.name = name;
@@ -84,18 +88,18 @@ final class CircuitBreakers {
         /**
          * Requests permission to send one request.
          *
-         * @return 0 if permission is granted, in which case {@link #leave} or {@link #cancel} must follow; otherwise
-         *     the number of milliseconds to wait before trying again
+         * @return 0 if permission is granted, in which case {@link #recordResult} or {@link #cancel} must follow;
+         *     otherwise the number of milliseconds to wait before trying again
          */
-        long enter() {
+        long tryAcquire() {
             if (!bulkhead.tryAcquirePermission()) {
-                return ASK_AGAIN_MILLIS;
+                return PERMIT_POLL_MILLIS;
             }
             if (breaker.tryAcquirePermission()) {
                 return 0;
             }
             bulkhead.releasePermission();
-            return breaker.getState() == CircuitBreaker.State.OPEN ? OPEN.toMillis() : ASK_AGAIN_MILLIS;
+            return breaker.getState() == CircuitBreaker.State.OPEN ? OPEN_DURATION.toMillis() : PERMIT_POLL_MILLIS;
         }
 
         /** Returns the state of the circuit breaker. */
@@ -108,9 +112,9 @@ final class CircuitBreakers {
         }
 
         /** Releases the permission and records the result of the request. */
-        void leave(DeliveryResult answer, long millis) {
+        void recordResult(DeliveryResult deliveryResult, long millis) {
             bulkhead.onComplete();
-            breaker.onResult(millis, TimeUnit.MILLISECONDS, answer);
+            breaker.onResult(millis, TimeUnit.MILLISECONDS, deliveryResult);
         }
 
         /** Releases the permission without recording a result. */

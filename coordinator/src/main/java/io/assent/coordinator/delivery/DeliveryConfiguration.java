@@ -25,10 +25,10 @@ import org.springframework.context.annotation.Configuration;
 class DeliveryConfiguration {
 
     /**
-     * The executor queue capacity for each lane, which queues one task of its own and a few HTTP client tasks per
-     * request. The queue should therefore never fill up. If it does, the submitting thread runs the task.
+     * The executor capacity for each endpoint queue, which submits one task of its own and a few HTTP client tasks per
+     * request. The executor should therefore never fill up. If it does, the submitting thread runs the task.
      */
-    private static final int TASKS_PER_LANE = 64;
+    private static final int TASKS_PER_QUEUE = 64;
 
     private final SslBundles bundles;
     private final AllowedEndpoints endpoints;
@@ -46,10 +46,11 @@ class DeliveryConfiguration {
     }
 
     /**
-     * Creates the lanes. Their executors are not beans, because Spring Boot would use them as application executors.
+     * Creates the endpoint queues. Their executors are not beans, because Spring Boot would use them as application
+     * executors.
      */
     @Bean(destroyMethod = "close")
-    Lanes lanes(
+    EndpointQueues lanes(
             DeliveryProperties settings,
             HorizonSource horizons,
             CircuitBreakers circuits,
@@ -58,7 +59,7 @@ class DeliveryConfiguration {
         Tls tls = Tls.of("assent.delivery.ssl-bundle", settings.sslBundle(), bundles);
         ExecutorService executor = executor(settings);
         ScheduledExecutorService timer = timer();
-        return new Lanes(new LaneContext(
+        return new EndpointQueues(new DeliveryContext(
                 settings,
                 new ParticipantClient(settings, endpoints, credentials, executor, timer, tls),
                 circuits,
@@ -79,18 +80,19 @@ class DeliveryConfiguration {
                 threads,
                 0,
                 TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(settings.lanes() * TASKS_PER_LANE),
-                daemons("assent-delivery-"),
+                new LinkedBlockingQueue<>(settings.lanes() * TASKS_PER_QUEUE),
+                daemonThreadFactory("assent-delivery-"),
                 new CallerRunsPolicy());
     }
 
     private static ScheduledExecutorService timer() {
-        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, daemons("assent-delivery-timer-"));
+        ScheduledThreadPoolExecutor timer =
+                new ScheduledThreadPoolExecutor(1, daemonThreadFactory("assent-delivery-timer-"));
         timer.setRemoveOnCancelPolicy(true);
         return timer;
     }
 
-    private static ThreadFactory daemons(String prefix) {
+    private static ThreadFactory daemonThreadFactory(String prefix) {
         return Thread.ofPlatform().daemon().name(prefix, 0).factory();
     }
 }

@@ -31,8 +31,8 @@ final class DeliveryMetrics {
         this.registry = registry;
     }
 
-    /** Registers the gauge for the number of messages queued in all lanes. */
-    void showQueue(Supplier<Number> waiting) {
+    /** Registers the gauge for the number of messages queued in all queues. */
+    void registerQueueGauge(Supplier<Number> waiting) {
         Gauge.builder(QUEUE, waiting)
                 .description("Messages queued for delivery to participants")
                 .register(registry);
@@ -43,7 +43,7 @@ final class DeliveryMetrics {
      *
      * @param millis the duration of the request
      */
-    void count(List<Outbound> messages, DeliveryResult.Result result, long millis) {
+    void recordRequest(List<Outbound> messages, DeliveryResult.Result result, long millis) {
         messages.stream()
                 .map(outbound -> outbound.to().participant())
                 .distinct()
@@ -51,8 +51,8 @@ final class DeliveryMetrics {
     }
 
     private Timer timer(String participant, DeliveryResult.Result result) {
-        boolean known = timers.containsKey(participant) || timers.size() < MAX_PARTICIPANTS;
-        String name = known ? participant : OTHERS;
+        boolean ownTag = timers.containsKey(participant) || timers.size() < MAX_PARTICIPANTS;
+        String name = ownTag ? participant : OTHERS;
         return timers.computeIfAbsent(name, key -> new ConcurrentHashMap<>())
                 .computeIfAbsent(
                         result,

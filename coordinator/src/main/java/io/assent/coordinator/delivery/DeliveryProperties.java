@@ -47,7 +47,7 @@ import org.springframework.validation.annotation.Validated;
 public record DeliveryProperties(
         @DefaultValue("1024") @Min(1) @Max(65_536) int lanes,
 
-        @DefaultValue("1024") @Min(1) @Max(Delivery.LANE_CAPACITY)
+        @DefaultValue("1024") @Min(1) @Max(Delivery.QUEUE_CAPACITY)
         int laneCapacity,
 
         @DefaultValue("60s") @DurationMin(seconds = 1) @DurationMax(days = 365)
@@ -94,26 +94,26 @@ public record DeliveryProperties(
     private static final int MAX_MESSAGES = 256;
     private static final DataSize MAX_BATCH = DataSize.ofKilobytes(512);
     private static final DataSize MIN_SIZE = DataSize.ofKilobytes(1);
-    private static final DataSize MAX_ANSWER = DataSize.ofMegabytes(64);
+    private static final DataSize MAX_RESPONSE_SIZE = DataSize.ofMegabytes(64);
 
     public DeliveryProperties {
         requireBetween("batch-size", batchSize, MAX_BATCH);
-        requireBetween("answer-size", answerSize, MAX_ANSWER);
+        requireBetween("answer-size", answerSize, MAX_RESPONSE_SIZE);
         requireOrder("resend-delay", resendDelay, resendMaxDelay);
         requireOrder("retry-delay", retryDelay, retryMaxDelay);
     }
 
-    private static void requireBetween(String name, DataSize size, DataSize longest) {
-        if (size.compareTo(MIN_SIZE) < 0 || size.compareTo(longest) > 0) {
+    private static void requireBetween(String name, DataSize size, DataSize max) {
+        if (size.compareTo(MIN_SIZE) < 0 || size.compareTo(max) > 0) {
             throw new IllegalArgumentException("assent.delivery." + name + " must be between " + MIN_SIZE.toKilobytes()
-                    + "KB and " + longest.toKilobytes() + "KB, not " + size.toBytes() + "B");
+                    + "KB and " + max.toKilobytes() + "KB, not " + size.toBytes() + "B");
         }
     }
 
-    private static void requireOrder(String name, Duration first, Duration longest) {
-        if (first.compareTo(longest) > 0) {
-            throw new IllegalArgumentException("assent.delivery." + name + " (" + first.toMillis()
-                    + "ms) must not be longer than its max-delay (" + longest.toMillis() + "ms)");
+    private static void requireOrder(String name, Duration initial, Duration max) {
+        if (initial.compareTo(max) > 0) {
+            throw new IllegalArgumentException("assent.delivery." + name + " (" + initial.toMillis()
+                    + "ms) must not be longer than its max-delay (" + max.toMillis() + "ms)");
         }
     }
 }

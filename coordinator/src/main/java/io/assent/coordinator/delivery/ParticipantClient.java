@@ -49,7 +49,7 @@ final class ParticipantClient implements AutoCloseable {
 
     private static final String KEEP_ALIVE_SECONDS = "15";
 
-    private static final int MAX_DETAIL = 200;
+    private static final int MAX_DETAIL_LENGTH = 200;
 
     private final BatchCodec codec = new BatchCodec();
     private final DeliveryProperties settings;
@@ -102,10 +102,10 @@ final class ParticipantClient implements AutoCloseable {
      *     rejected immediately
      */
     CompletableFuture<DeliveryResult> send(String endpoint, List<Message> messages, List<String> horizons, long now) {
-        Optional<AllowedEndpoints.Refused> refusal = endpoints.refuses(endpoint);
-        if (refusal.isPresent()) {
+        Optional<AllowedEndpoints.Refused> rejection = endpoints.refuses(endpoint);
+        if (rejection.isPresent()) {
             return CompletableFuture.completedFuture(
-                    DeliveryResult.failed(Result.FORBIDDEN, refusal.get().sentence()));
+                    DeliveryResult.failed(Result.FORBIDDEN, rejection.get().sentence()));
         }
         HttpRequest request;
         try {
@@ -118,13 +118,13 @@ final class ParticipantClient implements AutoCloseable {
         CompletableFuture<HttpResponse<byte[]>> exchange = http.sendAsync(
                 request, head -> new BoundedBody(settings.answerSize().toBytes()));
         // The HTTP client's own timeout ends with the headers. This one also covers the body.
-        Future<?> limit = timer.schedule(
+        Future<?> timeoutTask = timer.schedule(
                 () -> exchange.cancel(true), settings.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
         return exchange.handleAsync(
                 (response, error) -> {
-                    limit.cancel(false);
+                    timeoutTask.cancel(false);
                     tls.logIfHandshakeFailed(request.uri(), error);
-                    return error == null ? read(response) : explain(error);
+                    return error == null ? read(response) : toFailure(error);
                 },
                 executor);
     }
@@ -163,8 +163,8 @@ final class ParticipantClient implements AutoCloseable {
                         + " its host in assent.security.participant-secret-hosts. If it verifies signatures, check its log";
     }
 
-    private static DeliveryResult rejected(int status, String why) {
-        return DeliveryResult.failed(Result.REJECTED, "returned HTTP " + status + why);
+    private static DeliveryResult rejected(int status, String advice) {
+        return DeliveryResult.failed(Result.REJECTED, "returned HTTP " + status + advice);
     }
 
     private DeliveryResult decode(byte[] body) {
@@ -176,7 +176,7 @@ final class ParticipantClient implements AutoCloseable {
         }
     }
 
-    private DeliveryResult explain(Throwable error) {
+    private DeliveryResult toFailure(Throwable error) {
         Throwable cause = error;
         while (cause instanceof CompletionException && cause.getCause() != null) {
             cause = cause.getCause();
@@ -185,7 +185,7 @@ final class ParticipantClient implements AutoCloseable {
             case HttpConnectTimeoutException e ->
                 DeliveryResult.failed(
                         Result.REFUSED, "did not accept a connection within " + seconds(settings.connectTimeout()));
-            case ConnectException e -> DeliveryResult.failed(Result.REFUSED, refused(e));
+            case ConnectException e -> DeliveryResult.failed(Result.REFUSED, describeConnectFailure(e));
             case CancellationException e ->
                 DeliveryResult.failed(
                         Result.TIMEOUT,
@@ -206,7 +206,7 @@ final class ParticipantClient implements AutoCloseable {
         };
     }
 
-    private static String refused(ConnectException error) {
+    private static String describeConnectFailure(ConnectException error) {
         return switch (error.getCause()) {
             case UnresolvedAddressException e -> "has an unknown host name";
             case NoRouteToHostException e -> "is unreachable: no route to host";
@@ -220,7 +220,7 @@ final class ParticipantClient implements AutoCloseable {
         if (message == null || message.isBlank()) {
             return "";
         }
-        return " (" + RemoteText.singleLine(message, MAX_DETAIL) + ")";
+        return " (" + RemoteText.singleLine(message, MAX_DETAIL_LENGTH) + ")";
     }
 
     private static String seconds(Duration duration) {

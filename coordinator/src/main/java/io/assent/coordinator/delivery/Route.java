@@ -7,10 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the health of one URL to which a lane sends. While requests fail, only one is sent at a time, with exponential
- * backoff.
+ * Tracks the health of one URL to which an endpoint queue sends. While requests fail, only one is sent at a time, with
+ * exponential backoff.
  *
- * <p>Not thread-safe. Guarded by the lock of its lane.
+ * <p>Not thread-safe. Guarded by the lock of its endpoint queue.
  */
 final class Route {
 
@@ -19,24 +19,24 @@ final class Route {
     /**
      * The number of consecutive failures at which a warning is logged. A single broken connection needs no attention.
      */
-    private static final int NOTICED = 3;
+    private static final int WARN_AFTER_FAILURES = 3;
 
     /** The number of messages by which the batch limit grows after each success. */
-    private static final int GROWTH = 4;
+    private static final int BATCH_LIMIT_INCREMENT = 4;
 
     /** The backoff step by which every delay has reached its maximum. */
-    private static final int LAST_STEP = 64;
+    private static final int MAX_BACKOFF_STEP = 64;
 
     private final String url;
     private final CircuitBreakers.Circuit circuit;
     private final DeliveryProperties settings;
-    private final IntervalFunction retries;
+    private final IntervalFunction retryBackoff;
     private final RandomGenerator random;
 
     private int batchLimit;
-    private int underWay;
+    private int inFlight;
     private int failures;
-    private int refusals;
+    private int connectFailures;
     /** The description of the last failure, or empty if there are no failures. */
     private String error = "";
     /** The time of the last counted failure. Valid only while there are failures. */
@@ -44,16 +44,16 @@ final class Route {
     /** The time of the next retry. Valid only while there are failures. */
     private long retryAt;
     /** The time before which the circuit is not asked for permission again. */
-    private long shutUntil = Long.MIN_VALUE;
+    private long blockedUntil = Long.MIN_VALUE;
     /** The time from which the next request includes the horizons. */
-    private long horizonsDue = Long.MIN_VALUE;
+    private long horizonsDueAt = Long.MIN_VALUE;
 
     Route(String url, CircuitBreakers.Circuit circuit, DeliveryProperties settings, RandomGenerator random) {
         this.url = url;
         this.circuit = circuit;
         this.settings = settings;
         this.random = random;
-        retries = IntervalFunction.ofExponentialBackoff(settings.retryDelay(), 2, settings.retryMaxDelay());
+        retryBackoff = IntervalFunction.ofExponentialBackoff(settings.retryDelay(), 2, settings.retryMaxDelay());
         batchLimit = settings.batchMessages();
     }
 
@@ -81,50 +81,50 @@ final class Route {
     }
 
     boolean isIdle() {
-        return underWay == 0;
+        return inFlight == 0;
     }
 
     /** Returns whether enough consecutive connection attempts have failed to try a fallback endpoint. */
-    boolean isRefusing() {
-        return refusals >= settings.fallbackAfter();
+    boolean needsFallback() {
+        return connectFailures >= settings.fallbackAfter();
     }
 
     boolean areHorizonsDue(long now) {
-        return now >= horizonsDue;
+        return now >= horizonsDueAt;
     }
 
     /**
-     * Tries to acquire permission for one request. On success, {@link #returned} or {@link #unopen} must follow.
+     * Tries to acquire permission for one request. On success, {@link #recordResult} or {@link #release} must follow.
      *
-     * @param prepareWaits whether a PREPARE is queued, which caps the retry delay
+     * @param prepareQueued whether a PREPARE is queued, which caps the retry delay
      */
-    boolean open(long now, boolean prepareWaits) {
-        int atOnce = failures > 0 ? 1 : settings.requestsPerEndpoint();
-        if (underWay >= atOnce || now < opensAt(prepareWaits)) {
+    boolean tryAcquire(long now, boolean prepareQueued) {
+        int maxInFlight = failures > 0 ? 1 : settings.requestsPerEndpoint();
+        if (inFlight >= maxInFlight || now < availableAt(prepareQueued)) {
             return false;
         }
-        long wait = circuit.enter();
+        long wait = circuit.tryAcquire();
         if (wait > 0) {
-            shutUntil = now + wait;
+            blockedUntil = now + wait;
             return false;
         }
-        underWay++;
+        inFlight++;
         return true;
     }
 
     /** Releases a permission that was not used. */
-    void unopen() {
-        underWay--;
+    void release() {
+        inFlight--;
         circuit.cancel();
     }
 
     /** Returns the earliest time at which the backoff and the circuit may allow another attempt. */
-    long opensAt(boolean prepareWaits) {
+    long availableAt(boolean prepareQueued) {
         if (failures == 0) {
-            return shutUntil;
+            return blockedUntil;
         }
-        long longest = failedAt + settings.prepareRetryMaxDelay().toMillis();
-        return Math.max(shutUntil, prepareWaits ? Math.min(retryAt, longest) : retryAt);
+        long latestRetryAt = failedAt + settings.prepareRetryMaxDelay().toMillis();
+        return Math.max(blockedUntil, prepareQueued ? Math.min(retryAt, latestRetryAt) : retryAt);
     }
 
     /**
@@ -132,38 +132,38 @@ final class Route {
      *
      * @return {@code false} if the request was merely too large, and is resent immediately in smaller batches
      */
-    boolean returned(DeliveryResult answer, int messages, boolean withHorizons, long startedAt, long now) {
-        underWay--;
-        shutUntil = Long.MIN_VALUE;
-        boolean splits = answer.result() == Result.TOO_LARGE && messages > 1;
-        if (splits || answer.result() == Result.FORBIDDEN) {
+    boolean recordResult(DeliveryResult outcome, int messages, boolean withHorizons, long startedAt, long now) {
+        inFlight--;
+        blockedUntil = Long.MIN_VALUE;
+        boolean splitBatch = outcome.result() == Result.TOO_LARGE && messages > 1;
+        if (splitBatch || outcome.result() == Result.FORBIDDEN) {
             circuit.cancel();
         } else {
-            circuit.leave(answer, now - startedAt);
+            circuit.recordResult(outcome, now - startedAt);
         }
-        if (answer.isOk()) {
-            succeeded(withHorizons, now);
+        if (outcome.isOk()) {
+            recordSuccess(withHorizons, now);
             return true;
         }
-        if (messages > 1 && isBlamedOnBatch(answer.result())) {
+        if (messages > 1 && mayBeCausedByBatch(outcome.result())) {
             batchLimit = messages / 2;
         }
-        if (!splits) {
-            failed(answer, startedAt, now);
+        if (!splitBatch) {
+            recordFailure(outcome, startedAt, now);
         }
-        return !splits;
+        return !splitBatch;
     }
 
-    private void succeeded(boolean withHorizons, long now) {
-        if (failures >= NOTICED) {
+    private void recordSuccess(boolean withHorizons, long now) {
+        if (failures >= WARN_AFTER_FAILURES) {
             log.info("Endpoint has recovered: endpoint={} failures={}", url, failures);
         }
         failures = 0;
         error = "";
-        refusals = 0;
-        batchLimit = Math.min(settings.batchMessages(), batchLimit + GROWTH);
+        connectFailures = 0;
+        batchLimit = Math.min(settings.batchMessages(), batchLimit + BATCH_LIMIT_INCREMENT);
         if (withHorizons) {
-            horizonsDue = now + settings.horizonInterval().toMillis();
+            horizonsDueAt = now + settings.horizonInterval().toMillis();
         }
     }
 
@@ -171,34 +171,37 @@ final class Route {
      * Returns whether the batch may have caused the failure. Halving the batch isolates a message that the endpoint
      * cannot process, so that it does not block the others.
      */
-    private static boolean isBlamedOnBatch(Result result) {
+    private static boolean mayBeCausedByBatch(Result result) {
         return switch (result) {
             case TIMEOUT, LOST, TOO_LARGE, REJECTED, MALFORMED -> true;
             case OK, REFUSED, BUSY, FORBIDDEN -> false;
         };
     }
 
-    private void failed(DeliveryResult answer, long startedAt, long now) {
+    private void recordFailure(DeliveryResult outcome, long startedAt, long now) {
         if (failures > 0 && startedAt <= failedAt) {
             // This request was already in flight at the last failure, so count both as one failure.
             return;
         }
         failures++;
-        error = answer.error();
-        refusals = answer.result() == Result.REFUSED ? refusals + 1 : 0;
+        error = outcome.error();
+        connectFailures = outcome.result() == Result.REFUSED ? connectFailures + 1 : 0;
         failedAt = now;
-        retryAt = now + delay();
-        if (failures == NOTICED) {
+        retryAt = now + retryDelay();
+        if (failures == WARN_AFTER_FAILURES) {
             log.warn(
                     "Delivery to an endpoint is failing and will be retried: endpoint={} error={}",
                     url,
-                    answer.error());
+                    outcome.error());
         }
     }
 
-    /** Returns the retry delay, which doubles with each failure. Jitter of up to a quarter keeps lanes out of step. */
-    private long delay() {
-        long delay = retries.apply(Math.min(failures, LAST_STEP));
+    /**
+     * Returns the retry delay, which doubles with each failure. Jitter of up to a quarter keeps endpoint queues out of
+     * step.
+     */
+    private long retryDelay() {
+        long delay = retryBackoff.apply(Math.min(failures, MAX_BACKOFF_STEP));
         return delay - random.nextLong(delay / 4 + 1);
     }
 }

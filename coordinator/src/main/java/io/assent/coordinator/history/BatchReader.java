@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class BatchReader {
 
     private final ByteBuffer bytes;
-    private final List<String> words = new ArrayList<>();
+    private final List<String> strings = new ArrayList<>();
 
     private BatchReader(byte[] batch) {
         bytes = ByteBuffer.wrap(batch);
@@ -33,121 +33,128 @@ final class BatchReader {
      *
      * @throws RuntimeException if the batch is damaged or has a different format version
      */
-    static List<Finished> read(byte[] batch) {
+    static List<FinishedTransaction> read(byte[] batch) {
         BatchReader reader = new BatchReader(batch);
         int version = reader.bytes.get();
         if (version != BatchWriter.VERSION) {
             throw new IllegalArgumentException("Unsupported history batch version " + version);
         }
-        reader.words.addAll(reader.list(reader::text));
-        return reader.list(reader::finished);
+        reader.strings.addAll(reader.readList(reader::readTableEntry));
+        return reader.readList(reader::readFinished);
     }
 
-    private <T> List<T> list(Supplier<T> one) {
-        int size = size();
+    private <T> List<T> readList(Supplier<T> elementReader) {
+        int size = readSize();
         List<T> all = new ArrayList<>(Math.min(size, bytes.remaining()));
         for (int i = 0; i < size; i++) {
-            all.add(one.get());
+            all.add(elementReader.get());
         }
         return all;
     }
 
-    private Finished finished() {
+    private FinishedTransaction readFinished() {
         byte[] id = new byte[TransactionId.LENGTH];
         bytes.get(id);
         Transaction transaction = new Transaction(
                 TransactionId.ofBytes(id),
-                constant(Transaction.State.class),
-                optional(Outcome.class),
-                reason(),
-                list(this::heuristic),
-                list(this::branch),
-                description(),
-                number(),
-                number(),
-                number(),
-                number(),
-                number());
-        return new Finished(transaction, timeline());
+                readEnum(Transaction.State.class),
+                readOptionalEnum(Outcome.class),
+                readReason(),
+                readList(this::readHeuristic),
+                readList(this::readBranch),
+                readDescription(),
+                readVarLong(),
+                readVarLong(),
+                readVarLong(),
+                readVarLong(),
+                readVarLong());
+        return new FinishedTransaction(transaction, readTimeline());
     }
 
-    private @Nullable AbortReason reason() {
-        AbortReason.Code code = optional(AbortReason.Code.class);
-        String branch = word();
-        String message = word();
+    private @Nullable AbortReason readReason() {
+        AbortReason.Code code = readOptionalEnum(AbortReason.Code.class);
+        String branch = readOptionalString();
+        String message = readOptionalString();
         return code == null ? null : new AbortReason(code, branch, message);
     }
 
-    private HeuristicOutcome heuristic() {
-        return new HeuristicOutcome(given(), constant(HeuristicKind.class), number() == 1);
+    private HeuristicOutcome readHeuristic() {
+        return new HeuristicOutcome(readString(), readEnum(HeuristicKind.class), readVarLong() == 1);
     }
 
-    private Transaction.Branch branch() {
+    private Transaction.Branch readBranch() {
         return new Transaction.Branch(
-                given(), word(), word(), constant(Transaction.BranchState.class), optional(Vote.class), size(), word());
+                readString(),
+                readOptionalString(),
+                readOptionalString(),
+                readEnum(Transaction.BranchState.class),
+                readOptionalEnum(Vote.class),
+                readSize(),
+                readOptionalString());
     }
 
-    private Transaction.Description description() {
-        return new Transaction.Description(word(), word(), labels());
+    private Transaction.Description readDescription() {
+        return new Transaction.Description(readOptionalString(), readOptionalString(), readLabels());
     }
 
-    private @Nullable Map<String, String> labels() {
-        int size = size();
+    private @Nullable Map<String, String> readLabels() {
+        int size = readSize();
         if (size == 0) {
             return null;
         }
         Map<String, String> labels = new TreeMap<>();
         for (int i = 1; i < size; i++) {
-            labels.put(given(), given());
+            labels.put(readString(), readString());
         }
         return labels;
     }
 
-    private Timeline timeline() {
-        boolean complete = number() == 1;
-        int size = size();
+    private Timeline readTimeline() {
+        boolean complete = readVarLong() == 1;
+        int size = readSize();
         List<Timeline.Event> events = new ArrayList<>();
         long at = 0;
         for (int i = 0; i < size; i++) {
-            at += number();
-            events.add(new Timeline.Event(at, constant(Timeline.Type.class), word(), word()));
+            at += readVarLong();
+            events.add(
+                    new Timeline.Event(at, readEnum(Timeline.Type.class), readOptionalString(), readOptionalString()));
         }
         return new Timeline(events, complete);
     }
 
-    private <E extends Enum<E>> E constant(Class<E> names) {
-        return Enum.valueOf(names, given());
+    private <E extends Enum<E>> E readEnum(Class<E> type) {
+        return Enum.valueOf(type, readString());
     }
 
-    private <E extends Enum<E>> @Nullable E optional(Class<E> names) {
-        String name = word();
-        return name == null ? null : Enum.valueOf(names, name);
+    private <E extends Enum<E>> @Nullable E readOptionalEnum(Class<E> type) {
+        String name = readOptionalString();
+        return name == null ? null : Enum.valueOf(type, name);
     }
 
-    private String given() {
-        return Objects.requireNonNull(word(), "A required string is missing");
+    private String readString() {
+        return Objects.requireNonNull(readOptionalString(), "A required string is missing");
     }
 
-    private @Nullable String word() {
-        int place = size();
-        return place == 0 ? null : words.get(place - 1);
+    private @Nullable String readOptionalString() {
+        int position = readSize();
+        return position == 0 ? null : strings.get(position - 1);
     }
 
-    private String text() {
-        int length = size();
+    private String readTableEntry() {
+        int length = readSize();
         if (length < 0 || length > bytes.remaining()) {
             throw new IllegalArgumentException("Invalid string length " + length + " in a history batch");
         }
-        byte[] text = new byte[length];
-        bytes.get(text);
-        return new String(text, StandardCharsets.UTF_8);
+        byte[] utf8 = new byte[length];
+        bytes.get(utf8);
+        return new String(utf8, StandardCharsets.UTF_8);
     }
 
-    private int size() {
-        return Math.toIntExact(number());
+    private int readSize() {
+        return Math.toIntExact(readVarLong());
     }
 
-    private long number() {
+    private long readVarLong() {
         long value = 0;
         for (int shift = 0; ; shift += 7) {
             byte part = bytes.get();

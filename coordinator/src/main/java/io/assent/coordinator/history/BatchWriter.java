@@ -25,117 +25,117 @@ final class BatchWriter {
     static final int VERSION = 1;
 
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(65_536);
-    private final ByteArrayOutputStream words = new ByteArrayOutputStream(4_096);
-    private final Map<String, Integer> places = new HashMap<>();
+    private final ByteArrayOutputStream stringTable = new ByteArrayOutputStream(4_096);
+    private final Map<String, Integer> stringPositions = new HashMap<>();
 
     private BatchWriter() {}
 
-    static byte[] write(List<Finished> batch) {
+    static byte[] write(List<FinishedTransaction> batch) {
         BatchWriter writer = new BatchWriter();
         batch.forEach(writer::write);
-        ByteArrayOutputStream all = new ByteArrayOutputStream(writer.words.size() + writer.body.size() + 16);
+        ByteArrayOutputStream all = new ByteArrayOutputStream(writer.stringTable.size() + writer.body.size() + 16);
         all.write(VERSION);
-        number(all, writer.places.size());
-        all.writeBytes(writer.words.toByteArray());
-        number(all, batch.size());
+        writeVarLong(all, writer.stringPositions.size());
+        all.writeBytes(writer.stringTable.toByteArray());
+        writeVarLong(all, batch.size());
         all.writeBytes(writer.body.toByteArray());
         return all.toByteArray();
     }
 
-    private void write(Finished finished) {
+    private void write(FinishedTransaction finished) {
         Transaction transaction = finished.transaction();
         body.writeBytes(transaction.id().toByteArray());
-        word(transaction.state());
-        word(transaction.outcome());
+        writeString(transaction.state());
+        writeString(transaction.outcome());
         AbortReason reason = transaction.reason();
-        word(reason == null ? null : reason.code());
-        word(reason == null ? null : reason.branch());
-        word(reason == null ? null : reason.message());
-        number(transaction.heuristics().size());
+        writeString(reason == null ? null : reason.code());
+        writeString(reason == null ? null : reason.branch());
+        writeString(reason == null ? null : reason.message());
+        writeVarLong(transaction.heuristics().size());
         for (HeuristicOutcome heuristic : transaction.heuristics()) {
-            word(heuristic.participant());
-            word(heuristic.kind());
-            number(heuristic.resolved() ? 1 : 0);
+            writeString(heuristic.participant());
+            writeString(heuristic.kind());
+            writeVarLong(heuristic.resolved() ? 1 : 0);
         }
-        number(transaction.branches().size());
+        writeVarLong(transaction.branches().size());
         transaction.branches().forEach(this::write);
         write(transaction.description());
-        number(transaction.term());
-        number(transaction.createdAt());
-        number(transaction.deadline());
-        number(transaction.decidedAt());
-        number(transaction.completedAt());
+        writeVarLong(transaction.term());
+        writeVarLong(transaction.createdAt());
+        writeVarLong(transaction.deadline());
+        writeVarLong(transaction.decidedAt());
+        writeVarLong(transaction.completedAt());
         write(finished.timeline());
     }
 
     private void write(Transaction.Branch branch) {
-        word(branch.participant());
-        word(branch.endpoint());
-        word(branch.fallbackEndpoint());
-        word(branch.state());
-        word(branch.vote());
-        number(branch.attempts());
-        word(branch.lastError());
+        writeString(branch.participant());
+        writeString(branch.endpoint());
+        writeString(branch.fallbackEndpoint());
+        writeString(branch.state());
+        writeString(branch.vote());
+        writeVarLong(branch.attempts());
+        writeString(branch.lastError());
     }
 
     private void write(Transaction.Description description) {
-        word(description.name());
-        word(description.initiator());
+        writeString(description.name());
+        writeString(description.initiator());
         Map<String, String> labels = description.labels();
-        number(labels == null ? 0 : labels.size() + 1);
+        writeVarLong(labels == null ? 0 : labels.size() + 1);
         if (labels != null) {
             labels.forEach((name, value) -> {
-                word(name);
-                word(value);
+                writeString(name);
+                writeString(value);
             });
         }
     }
 
     private void write(Timeline timeline) {
-        number(timeline.complete() ? 1 : 0);
-        number(timeline.events().size());
-        long before = 0;
+        writeVarLong(timeline.complete() ? 1 : 0);
+        writeVarLong(timeline.events().size());
+        long previous = 0;
         for (Timeline.Event event : timeline.events()) {
-            long at = Math.max(before, event.at()); // The leader's clock never runs backwards.
-            number(at - before);
-            word(event.type());
-            word(event.branch());
-            word(event.detail());
-            before = at;
+            long at = Math.max(previous, event.at()); // The leader's clock never runs backwards.
+            writeVarLong(at - previous);
+            writeString(event.type());
+            writeString(event.branch());
+            writeString(event.detail());
+            previous = at;
         }
     }
 
-    private void word(@Nullable Enum<?> constant) {
-        word(constant == null ? null : constant.name());
+    private void writeString(@Nullable Enum<?> constant) {
+        writeString(constant == null ? null : constant.name());
     }
 
-    private void word(@Nullable String text) {
+    private void writeString(@Nullable String text) {
         if (text == null) {
-            number(0);
+            writeVarLong(0);
             return;
         }
-        Integer known = places.get(text);
-        if (known == null) {
-            known = places.size() + 1;
-            places.put(text, known);
+        Integer position = stringPositions.get(text);
+        if (position == null) {
+            position = stringPositions.size() + 1;
+            stringPositions.put(text, position);
             byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-            number(words, bytes.length);
-            words.writeBytes(bytes);
+            writeVarLong(stringTable, bytes.length);
+            stringTable.writeBytes(bytes);
         }
-        number(known);
+        writeVarLong(position);
     }
 
-    private void number(long value) {
-        number(body, value);
+    private void writeVarLong(long value) {
+        writeVarLong(body, value);
     }
 
     /** Writes a variable-length integer: seven bits per byte, lowest first, with the high bit set if more follow. */
-    private static void number(ByteArrayOutputStream out, long value) {
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            out.write((int) (rest & 0x7f) | 0x80);
-            rest >>>= 7;
+    private static void writeVarLong(ByteArrayOutputStream out, long value) {
+        long remaining = value;
+        while ((remaining & ~0x7fL) != 0) {
+            out.write((int) (remaining & 0x7f) | 0x80);
+            remaining >>>= 7;
         }
-        out.write((int) rest);
+        out.write((int) remaining);
     }
 }

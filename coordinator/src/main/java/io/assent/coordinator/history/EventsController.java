@@ -33,7 +33,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class EventsController {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
 
     private final TransactionIds ids;
     private final ClusterLayout layout;
@@ -55,30 +55,30 @@ final class EventsController {
      *
      * @param status what the node can prove about the outcome, or null if it does not host the group
      */
-    record Share(@Nullable Status status, List<EventView> events, boolean complete) {}
+    record NodeTimeline(@Nullable Status status, List<EventView> events, boolean complete) {}
 
     @GetMapping("/v1/transactions/{id}/events")
     ResponseEntity<?> events(@PathVariable String id, HttpServletRequest request) {
         TransactionId transaction = ids.read(id);
         IncomingRequest incoming = IncomingRequest.of(request);
-        Share own = find(transaction);
+        NodeTimeline local = find(transaction);
         if (incoming.forwarded()) {
-            return ResponseEntity.ok(own);
+            return ResponseEntity.ok(local);
         }
-        List<Share> shares = own.complete()
-                ? List.of(own)
-                : others.ask(incoming, Share.class, PATIENCE).after(own);
-        return ResponseEntity.ok(merge(transaction, shares));
+        List<NodeTimeline> timelines = local.complete()
+                ? List.of(local)
+                : others.ask(incoming, NodeTimeline.class, NODE_TIMEOUT).after(local);
+        return ResponseEntity.ok(merge(transaction, timelines));
     }
 
-    private Share find(TransactionId id) {
+    private NodeTimeline find(TransactionId id) {
         Optional<Group> group = groups.founded(id.group());
         Timeline timeline = group.map(hosted -> hosted.timeline(id))
-                .filter(noted -> !noted.events().isEmpty())
-                .or(() -> history.find(id).map(Finished::told))
+                .filter(recorded -> !recorded.events().isEmpty())
+                .or(() -> history.find(id).map(FinishedTransaction::reportedTimeline))
                 .orElse(Timeline.NONE);
         Status status = group.map(hosted -> hosted.outcome(id).status()).orElse(null);
-        return new Share(
+        return new NodeTimeline(
                 status,
                 timeline.events().stream()
                         .map(event -> Views.of(event, layout.self().id()))
@@ -90,28 +90,30 @@ final class EventsController {
      * Merges the nodes' timelines in time order. The result is complete only if a single leader saw everything, because
      * there may be gaps between the timelines of successive leaders.
      */
-    static EventsView merge(TransactionId id, List<Share> shares) {
-        List<Share> telling =
-                shares.stream().filter(share -> !share.events().isEmpty()).toList();
-        if (telling.isEmpty()) {
-            refuseWhatIsNot(id, shares);
+    static EventsView merge(TransactionId id, List<NodeTimeline> timelines) {
+        List<NodeTimeline> nonEmpty = timelines.stream()
+                .filter(nodeTimeline -> !nodeTimeline.events().isEmpty())
+                .toList();
+        if (nonEmpty.isEmpty()) {
+            rejectIfUnknown(id, timelines);
         }
-        List<EventView> events = telling.stream()
-                .flatMap(share -> share.events().stream())
+        List<EventView> events = nonEmpty.stream()
+                .flatMap(nodeTimeline -> nodeTimeline.events().stream())
                 // Fixed-width timestamps sort correctly as strings. The stable sort keeps a node's order on ties.
                 .sorted(Comparator.comparing(EventView::at))
                 .toList();
-        return new EventsView(events, telling.size() == 1 && telling.getFirst().complete());
+        return new EventsView(
+                events, nonEmpty.size() == 1 && nonEmpty.getFirst().complete());
     }
 
-    private static void refuseWhatIsNot(TransactionId id, List<Share> shares) {
-        if (shares.stream().anyMatch(share -> share.status() == Status.EXPIRED)) {
+    private static void rejectIfUnknown(TransactionId id, List<NodeTimeline> timelines) {
+        if (timelines.stream().anyMatch(nodeTimeline -> nodeTimeline.status() == Status.EXPIRED)) {
             String detail =
                     "The transaction is older than the retention period, or began before the cluster was restored from a backup, so its events are unknown. Do not assume an outcome; contact an operator.";
             throw new RefusedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }
-        if (shares.stream().anyMatch(share -> share.status() == Status.NEVER_ISSUED)) {
+        if (timelines.stream().anyMatch(nodeTimeline -> nodeTimeline.status() == Status.NEVER_ISSUED)) {
             throw new RefusedRequestException(Problem.neverIssued().about(id));
         }
     }

@@ -38,11 +38,11 @@ public final class History implements Archive, DisposableBean {
 
     private static final Logger LOG = LoggerFactory.getLogger(History.class);
 
-    /** The queue capacity. The last {@link #KEPT_FREE} slots are not available to ordinary commits. */
+    /** The queue capacity. The last {@link #RESERVED_CAPACITY} slots are not available to ordinary commits. */
     private static final int CAPACITY = 8_192;
 
-    private static final int KEPT_FREE = CAPACITY / 4;
-    private static final int LARGEST_BATCH = 1_024;
+    private static final int RESERVED_CAPACITY = CAPACITY / 4;
+    private static final int MAX_BATCH_SIZE = 1_024;
     private static final long BATCH_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long PRUNE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -57,8 +57,8 @@ public final class History implements Archive, DisposableBean {
     private boolean failing;
 
     private record Pending(Transaction transaction, Supplier<Timeline> timeline) {
-        Finished finished() {
-            return new Finished(transaction, timeline.get());
+        FinishedTransaction finished() {
+            return new FinishedTransaction(transaction, timeline.get());
         }
     }
 
@@ -83,16 +83,16 @@ public final class History implements Archive, DisposableBean {
 
     @Override
     public void add(Transaction transaction, Supplier<Timeline> timeline) {
-        boolean notable = Finished.isNotable(transaction);
+        boolean notable = FinishedTransaction.isNotable(transaction);
         if (properties.record() == Selection.NONE || properties.record() == Selection.NOTABLE && !notable) {
             return;
         }
-        int room = queue.remainingCapacity();
-        boolean gives = !notable && transaction.outcome() == Outcome.COMMITTED && room <= KEPT_FREE;
-        if (gives || !queue.offer(new Pending(transaction, timeline))) {
+        int remaining = queue.remainingCapacity();
+        boolean shed = !notable && transaction.outcome() == Outcome.COMMITTED && remaining <= RESERVED_CAPACITY;
+        if (shed || !queue.offer(new Pending(transaction, timeline))) {
             countDropped(transaction);
         }
-        if (room == CAPACITY || room < CAPACITY / 2) {
+        if (remaining == CAPACITY || remaining < CAPACITY / 2) {
             LockSupport.unpark(writer);
         }
     }
@@ -102,18 +102,18 @@ public final class History implements Archive, DisposableBean {
     }
 
     private void run() {
-        long pruned = System.nanoTime();
+        long lastPrunedAt = System.nanoTime();
         while (!closed || !queue.isEmpty()) {
-            if (System.nanoTime() - pruned >= PRUNE_NANOS) {
-                pruned = System.nanoTime();
-                attempt(() -> store.prune(
+            if (System.nanoTime() - lastPrunedAt >= PRUNE_NANOS) {
+                lastPrunedAt = System.nanoTime();
+                tryStore(() -> store.prune(
                         clock.millis() - properties.retention().toMillis(),
                         properties.maxSize().toBytes()));
             }
             if (queue.isEmpty()) {
                 LockSupport.parkNanos(this, PRUNE_NANOS);
             } else {
-                if (queue.size() < LARGEST_BATCH && !closed) {
+                if (queue.size() < MAX_BATCH_SIZE && !closed) {
                     LockSupport.parkNanos(this, BATCH_NANOS); // Let the batch fill; larger batches cost less.
                 }
                 writeBatch();
@@ -123,9 +123,9 @@ public final class History implements Archive, DisposableBean {
 
     private void writeBatch() {
         List<Pending> batch = new ArrayList<>();
-        queue.drainTo(batch, LARGEST_BATCH);
+        queue.drainTo(batch, MAX_BATCH_SIZE);
         boolean written =
-                attempt(() -> store.write(batch.stream().map(Pending::finished).toList(), clock.millis()));
+                tryStore(() -> store.write(batch.stream().map(Pending::finished).toList(), clock.millis()));
         if (written) {
             failing = false;
         } else {
@@ -134,9 +134,9 @@ public final class History implements Archive, DisposableBean {
     }
 
     /** Runs a store operation and returns whether it succeeded. Warns only once until a batch is written again. */
-    private boolean attempt(Runnable work) {
+    private boolean tryStore(Runnable operation) {
         try {
-            work.run();
+            operation.run();
             return true;
         } catch (RuntimeException e) {
             if (!failing) {
@@ -151,7 +151,7 @@ public final class History implements Archive, DisposableBean {
     // Reading
 
     /** Returns the stored entry of a transaction that finished on this node, if any. */
-    Optional<Finished> find(TransactionId id) {
+    Optional<FinishedTransaction> find(TransactionId id) {
         return read(() -> store.find(id), Optional.empty());
     }
 
@@ -168,21 +168,22 @@ public final class History implements Archive, DisposableBean {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
         return read(
                 () -> {
-                    HistoryStore.Head last = null;
-                    for (List<HistoryStore.Head> heads = store.heads(null, from, to);
-                            !heads.isEmpty();
-                            heads = store.heads(last, from, to)) {
-                        for (HistoryStore.Head head : heads) {
-                            if (!wanted.test(head.bornLast())) {
+                    HistoryStore.BatchHeader last = null;
+                    for (List<HistoryStore.BatchHeader> headers = store.headers(null, from, to);
+                            !headers.isEmpty();
+                            headers = store.headers(last, from, to)) {
+                        for (HistoryStore.BatchHeader header : headers) {
+                            if (!wanted.test(header.lastBeganAt())) {
                                 return true;
                             }
                             if (System.nanoTime() - end > 0) {
                                 return false;
                             }
-                            store.read(head.number())
+                            store.read(header.number())
                                     .reversed()
-                                    .forEach(one -> reader.accept(latest(one).listed()));
-                            last = head;
+                                    .forEach(finished ->
+                                            reader.accept(latest(finished).toListed()));
+                            last = header;
                         }
                     }
                     return true;
@@ -191,19 +192,19 @@ public final class History implements Archive, DisposableBean {
     }
 
     /** Returns the latest entry of a transaction. Resolving a heuristic outcome adds a second entry. */
-    private Finished latest(Finished one) {
-        Transaction transaction = one.transaction();
+    private FinishedTransaction latest(FinishedTransaction finished) {
+        Transaction transaction = finished.transaction();
         return transaction.heuristics().isEmpty()
-                ? one
-                : store.find(transaction.id()).orElse(one);
+                ? finished
+                : store.find(transaction.id()).orElse(finished);
     }
 
-    private static <T> T read(Supplier<T> reading, T otherwise) {
+    private static <T> T read(Supplier<T> query, T fallback) {
         try {
-            return reading.get();
+            return query.get();
         } catch (RuntimeException e) {
             LOG.debug("Failed to read the transaction history", e);
-            return otherwise;
+            return fallback;
         }
     }
 

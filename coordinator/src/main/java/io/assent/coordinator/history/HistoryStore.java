@@ -35,7 +35,7 @@ final class HistoryStore implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HistoryStore.class);
     private static final String SUFFIX = ".mv.db";
-    private static final int PAGE = 100;
+    private static final int PAGE_SIZE = 100;
     private static final List<String> SCHEMA = List.of(
             """
             CREATE TABLE IF NOT EXISTS batch (
@@ -57,7 +57,7 @@ final class HistoryStore implements AutoCloseable {
     private @Nullable JdbcConnectionPool pool;
 
     /** A batch's number and latest begin time, without its content. */
-    record Head(long number, long bornLast) {}
+    record BatchHeader(long number, long lastBeganAt) {}
 
     /**
      * Creates a store for the file {@code history.mv.db} in the given directory.
@@ -86,10 +86,10 @@ final class HistoryStore implements AutoCloseable {
             try {
                 open = open();
             } catch (DataAccessException e) {
-                if (!isBroken(e)) {
+                if (!isCausedByFile(e)) {
                     throw e;
                 }
-                putAside(e);
+                moveAside(e);
                 open = open();
             }
             pool = open;
@@ -115,48 +115,48 @@ final class HistoryStore implements AutoCloseable {
      * disk, exhausted file descriptors or another process. A lock held by this process counts as damage, because it is
      * left over from a damaged file that could not be closed.
      */
-    private boolean isBroken(DataAccessException e) {
+    private boolean isCausedByFile(DataAccessException e) {
         Throwable root = e.getMostSpecificCause();
         if (root instanceof OverlappingFileLockException) {
             return true;
         }
-        boolean isAround = root instanceof Error
+        boolean environmental = root instanceof Error
                 || root instanceof IOException && !(root instanceof EOFException)
                 || e.getCause() instanceof SQLException cause
                         && cause.getErrorCode() == ErrorCode.DATABASE_ALREADY_OPEN_1;
-        return Files.exists(fileOnDisk()) && !isAround;
+        return Files.exists(fileOnDisk()) && !environmental;
     }
 
     /** Runs an update. If it reveals corruption, moves the file aside so that the next update creates a new one. */
-    private void change(Consumer<JdbcClient> work) {
+    private void update(Consumer<JdbcClient> operation) {
         try {
-            work.accept(client());
+            operation.accept(client());
         } catch (DataAccessException e) {
-            if (isDamaged(e)) {
-                putAside(e);
+            if (isCorrupt(e)) {
+                moveAside(e);
             }
             throw e;
         }
     }
 
-    private static boolean isDamaged(Throwable e) {
+    private static boolean isCorrupt(Throwable e) {
         return Stream.iterate(e, Objects::nonNull, Throwable::getCause)
-                .anyMatch(cause -> cause instanceof MVStoreException found
-                        && found.getErrorCode() == DataUtils.ERROR_FILE_CORRUPT);
+                .anyMatch(cause -> cause instanceof MVStoreException storeException
+                        && storeException.getErrorCode() == DataUtils.ERROR_FILE_CORRUPT);
     }
 
-    private synchronized void putAside(DataAccessException why) {
+    private synchronized void moveAside(DataAccessException failure) {
         close();
-        Path aside = file.resolveSibling(file.getFileName() + ".broken");
+        Path brokenFile = file.resolveSibling(file.getFileName() + ".broken");
         try {
-            Files.move(fileOnDisk(), aside, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(fileOnDisk(), brokenFile, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         LOG.warn(
                 "The transaction history is unreadable and will be recreated. Transaction processing is not affected. The old file was moved to {}: {}",
-                aside,
-                why.getMostSpecificCause().getMessage());
+                brokenFile,
+                failure.getMostSpecificCause().getMessage());
     }
 
     /**
@@ -164,21 +164,27 @@ final class HistoryStore implements AutoCloseable {
      *
      * @throws RuntimeException if the write fails, or would use disk space that is reserved for the log
      */
-    void write(List<Finished> batch, long now) {
+    void write(List<FinishedTransaction> batch, long now) {
         requireSpace();
         List<String> ids = batch.stream()
                 .map(finished -> finished.transaction().id().toString())
                 .sorted()
                 .toList();
         byte[] content = BatchWriter.write(batch);
-        change(client -> {
+        update(client -> {
             int unused = client.sql(
                             "INSERT INTO batch (written_at, born_first, born_last, id_first, id_last, size, content)"
                                     + " VALUES (?, ?, ?, ?, ?, ?, ?)")
                     .params(
                             now,
-                            batch.stream().mapToLong(Finished::bornAt).min().orElse(0),
-                            batch.stream().mapToLong(Finished::bornAt).max().orElse(0),
+                            batch.stream()
+                                    .mapToLong(FinishedTransaction::beganAt)
+                                    .min()
+                                    .orElse(0),
+                            batch.stream()
+                                    .mapToLong(FinishedTransaction::beganAt)
+                                    .max()
+                                    .orElse(0),
                             ids.getFirst(),
                             ids.getLast(),
                             content.length,
@@ -205,7 +211,7 @@ final class HistoryStore implements AutoCloseable {
         if (!exists()) {
             return;
         }
-        change(client -> {
+        update(client -> {
             int unused = client.sql("DELETE FROM batch WHERE written_at < ?")
                     .param(before)
                     .update();
@@ -220,7 +226,7 @@ final class HistoryStore implements AutoCloseable {
     }
 
     /** Returns the most recently written entry of a transaction, if any. */
-    Optional<Finished> find(TransactionId id) {
+    Optional<FinishedTransaction> find(TransactionId id) {
         if (!exists()) {
             return Optional.empty();
         }
@@ -243,34 +249,34 @@ final class HistoryStore implements AutoCloseable {
      * @param from excludes batches whose transactions all began before this time
      * @param to excludes batches whose transactions all began after this time
      */
-    List<Head> heads(@Nullable Head after, long from, long to) {
+    List<BatchHeader> headers(@Nullable BatchHeader after, long from, long to) {
         if (!exists()) {
             return List.of();
         }
-        Head before = after == null ? new Head(Long.MAX_VALUE, Long.MAX_VALUE) : after;
+        BatchHeader before = after == null ? new BatchHeader(Long.MAX_VALUE, Long.MAX_VALUE) : after;
         return client().sql("SELECT number, born_last FROM batch WHERE born_last BETWEEN ? AND ? AND born_first <= ?"
                         + " AND (born_last < ? OR number < ?) ORDER BY born_last DESC, number DESC LIMIT "
-                        + PAGE)
-                .params(from, before.bornLast(), to, before.bornLast(), before.number())
-                .query((row, any) -> new Head(row.getLong(1), row.getLong(2)))
+                        + PAGE_SIZE)
+                .params(from, before.lastBeganAt(), to, before.lastBeganAt(), before.number())
+                .query((row, any) -> new BatchHeader(row.getLong(1), row.getLong(2)))
                 .list();
     }
 
     /** Returns a batch's transactions in the order in which they finished, or none if it is missing or damaged. */
-    List<Finished> read(long number) {
-        List<Finished> read = new ArrayList<>();
+    List<FinishedTransaction> read(long number) {
+        List<FinishedTransaction> transactions = new ArrayList<>();
         client().sql("SELECT content FROM batch WHERE number = ?")
                 .param(number)
                 .query((row, any) -> row.getBytes(1))
                 .optional()
                 .ifPresent(content -> {
                     try {
-                        read.addAll(BatchReader.read(content));
+                        transactions.addAll(BatchReader.read(content));
                     } catch (RuntimeException e) {
                         LOG.debug("Failed to read a history batch: number={}", number, e);
                     }
                 });
-        return read;
+        return transactions;
     }
 
     private boolean exists() {

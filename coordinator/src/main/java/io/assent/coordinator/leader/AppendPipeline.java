@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendPipeline {
 
-    private static final AtomicLong BATCHES = new AtomicLong();
+    private static final AtomicLong BATCH_IDS = new AtomicLong();
     private static final int MAX_IN_FLIGHT = 8;
     private static final int MAX_RECORDS = 128;
     private static final int MAX_BYTES = Log.MAX_ENTRY_BYTES - 8 * 1024;
 
     /** The maximum time for which awaited records are collected while an earlier batch is in flight. */
-    private static final long COLLECTING_MILLIS = 2;
+    private static final long BATCH_DELAY_MILLIS = 2;
 
     /** The time for which a record that nobody is waiting for is held back, so that other records can join it. */
     private static final long LINGER_MILLIS = 20;
 
-    private static final long NOT_SEEN = -1;
-    private static final long REFUSAL_PAUSE_MILLIS = 10;
-    private static final long UNKNOWN_PAUSE_MILLIS = 200;
+    private static final long UNSET = -1;
+    private static final long REJECTED_BACKOFF_MILLIS = 10;
+    private static final long UNKNOWN_BACKOFF_MILLIS = 200;
 
     private final Log log;
     private final long term;
@@ -49,7 +49,7 @@ final class AppendPipeline {
     /** Whether a caller is waiting for one of the pending records. */
     private boolean awaited;
 
-    /** The start of the linger time of the pending records, or {@link #NOT_SEEN} until the next flush sets it. */
+    /** The start of the linger time of the pending records, or {@link #UNSET} until the next flush sets it. */
     private long pendingSince;
 
     /** A batch in flight, with the read barriers that complete when it is applied. */
@@ -62,14 +62,14 @@ final class AppendPipeline {
 
     void add(LogRecord record) {
         if (pending.isEmpty()) {
-            pendingSince = NOT_SEEN;
+            pendingSince = UNSET;
         }
         pending.add(record);
-        awaited |= !(record instanceof LogRecord.OfTransaction one && one.mayWait());
+        awaited |= !(record instanceof LogRecord.OfTransaction transactionRecord && transactionRecord.mayWait());
     }
 
     /** Marks the pending records as awaited, so that they are appended without lingering. */
-    void hurry() {
+    void markAwaited() {
         awaited = true;
     }
 
@@ -88,7 +88,7 @@ final class AppendPipeline {
         return pending.isEmpty() && barriers.isEmpty() && inFlight.isEmpty();
     }
 
-    int pending() {
+    int pendingCount() {
         return pending.size();
     }
 
@@ -96,33 +96,31 @@ final class AppendPipeline {
      * Returns the milliseconds until {@link #flush} can submit the next batch, or {@link Long#MAX_VALUE} if nothing is
      * pending or a batch in flight must finish first.
      */
-    long millisUntilResume(long now) {
+    long millisUntilFlush(long now) {
         boolean waiting = !pending.isEmpty() || !barriers.isEmpty();
-        return waiting && inFlight.size() < MAX_IN_FLIGHT ? Math.max(1, due() - now) : Long.MAX_VALUE;
+        return waiting && inFlight.size() < MAX_IN_FLIGHT ? Math.max(1, nextFlushAt() - now) : Long.MAX_VALUE;
     }
 
     /** Returns the time at which the pending records should be submitted. */
-    private long due() {
-        boolean someoneWaits = awaited || !barriers.isEmpty();
-        long ready = 0;
+    private long nextFlushAt() {
+        boolean urgent = awaited || !barriers.isEmpty();
+        long readyAt = 0;
         if (pending.size() < MAX_RECORDS) {
-            ready = someoneWaits
-                    ? inFlight.isEmpty() ? 0 : lastFlush + COLLECTING_MILLIS
-                    : pendingSince + LINGER_MILLIS;
+            readyAt = urgent ? inFlight.isEmpty() ? 0 : lastFlush + BATCH_DELAY_MILLIS : pendingSince + LINGER_MILLIS;
         }
-        return Math.max(ready, pausedUntil);
+        return Math.max(readyAt, pausedUntil);
     }
 
     void flush(long now) {
-        if (pendingSince == NOT_SEEN) {
+        if (pendingSince == UNSET) {
             pendingSince = now;
         }
-        while (inFlight.size() < MAX_IN_FLIGHT && (!pending.isEmpty() || !barriers.isEmpty()) && now >= due()) {
-            hand(now);
+        while (inFlight.size() < MAX_IN_FLIGHT && (!pending.isEmpty() || !barriers.isEmpty()) && now >= nextFlushAt()) {
+            submitBatch(now);
         }
     }
 
-    private void hand(long now) {
+    private void submitBatch(long now) {
         List<LogRecord> records = new ArrayList<>();
         int bytes = 0;
         while (!pending.isEmpty()
@@ -132,7 +130,7 @@ final class AppendPipeline {
             bytes += sizeOf(record);
             records.add(record);
         }
-        Log.BatchId id = new Log.BatchId(BATCHES.incrementAndGet());
+        Log.BatchId id = new Log.BatchId(BATCH_IDS.incrementAndGet());
         inFlight.put(id, new Batch(records, barriers));
         barriers = new ArrayList<>();
         lastFlush = now;
@@ -151,13 +149,13 @@ final class AppendPipeline {
      * Requeues a batch that was rejected or whose result is unknown, and pauses before the retry. Retrying is safe
      * because records are idempotent (G3).
      */
-    void again(Batch batch, boolean unknown, long now) {
+    void requeue(Batch batch, boolean unknown, long now) {
         for (int i = batch.records().size() - 1; i >= 0; i--) {
             pending.addFirst(batch.records().get(i));
         }
         barriers.addAll(batch.barriers());
         awaited = true;
-        pausedUntil = now + (unknown ? UNKNOWN_PAUSE_MILLIS : REFUSAL_PAUSE_MILLIS);
+        pausedUntil = now + (unknown ? UNKNOWN_BACKOFF_MILLIS : REJECTED_BACKOFF_MILLIS);
     }
 
     /** Completes all pending and in-flight read barriers with {@code LEADER_CHANGED}. */

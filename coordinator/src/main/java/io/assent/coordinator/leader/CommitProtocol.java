@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Plugs a commit protocol into the leader of one term. An implementation creates the coordinator role of each
  * transaction and performs any work that those roles need beyond log appends and message delivery.
  *
- * <p>A protocol whose decision is a log record only implements {@link #begin} and {@link #takeOver}. Confined to the
+ * <p>A protocol whose decision is a log record only implements {@link #begin} and {@link #adopt}. Confined to the
  * group's event loop.
  */
 public interface CommitProtocol {
@@ -23,7 +23,7 @@ public interface CommitProtocol {
     Step begin(Origin origin);
 
     /** Returns the first step of a transaction that an earlier leader left open in the log. */
-    Step takeOver(OpenTransaction found, Origin origin);
+    Step adopt(OpenTransaction open, Origin origin);
 
     /**
      * Returns the first step of recovering the outcome of a transaction that is not in the leader's table, or null if
@@ -35,30 +35,30 @@ public interface CommitProtocol {
 
     /**
      * Returns whether new transactions can begin. If not, the protocol takes responsibility for the request and either
-     * runs {@code again} or completes {@code answer}.
+     * runs {@code retry} or completes {@code response}.
      *
-     * @param again retries the request; run on the event loop once the protocol is ready
-     * @param answer the request's response; completed if the protocol is not expected to become ready
+     * @param retry retries the request; run on the event loop once the protocol is ready
+     * @param response the request's response; completed if the protocol is not expected to become ready
      */
-    default boolean isReady(Runnable again, CompletableFuture<LeaderAnswer> answer) {
+    default boolean isReady(Runnable retry, CompletableFuture<LeaderAnswer> response) {
         return true;
     }
 
     /** Sends a role's new requests to replicas, and retries each until it succeeds or the role no longer needs it. */
-    default void ask(TransactionId id, List<ReplicaRequest> fresh) {}
+    default void sendRequests(TransactionId id, List<ReplicaRequest> requests) {}
 
     /**
      * Performs any work that is due. Called in every iteration of the event loop.
      *
      * @return the time at which more work is due, in epoch milliseconds
      */
-    default long work(long now) {
+    default long runDueTasks(long now) {
         return Long.MAX_VALUE;
     }
 
-    /** Returns how far the retention horizon may advance now, at most to {@code wanted}. */
-    default Horizon forget(Horizon wanted, long now) {
-        return wanted;
+    /** Returns how far the retention horizon may advance now, at most to {@code target}. */
+    default Horizon limitHorizon(Horizon target, long now) {
+        return target;
     }
 
     /** Releases the protocol when the leader steps down, and completes any requests that are waiting for it. */

@@ -17,22 +17,22 @@ import org.jspecify.annotations.Nullable;
 final class CompactTimeline {
 
     /** Room for about 1,600 events. A transaction with 128 branches, the default maximum, produces about 900. */
-    static final int MOST_BYTES = 8_192;
+    static final int MAX_BYTES = 8_192;
 
     private static final List<Timeline.Type> TYPES = List.of(Timeline.Type.values());
-    private static final int LONGEST_EVENT = 1 + 3 * 5;
+    private static final int MAX_EVENT_BYTES = 1 + 3 * 5;
 
     private long start;
 
     // Volatile, so that a reader that sees a grown array also sees the contents copied into it.
     private volatile byte[] events = new byte[48];
-    private volatile @Nullable String[] words = new String[4];
-    private int wordCount;
+    private volatile @Nullable String[] strings = new String[4];
+    private int stringCount;
     private int size;
-    private boolean full;
+    private boolean truncated;
 
     /** The offset up to which {@link #readNew} has returned events. */
-    private int told;
+    private int streamedOffset;
 
     /** The number of event bytes that readers may access. Written last and read first, which publishes the data. */
     private volatile int published;
@@ -40,20 +40,20 @@ final class CompactTimeline {
     /** A read position in the encoded events. */
     private static final class Cursor {
         private final byte[] bytes;
-        private int at;
+        private int offset;
 
         Cursor(byte[] bytes) {
             this.bytes = bytes;
         }
 
-        Timeline.Type type() {
-            return TYPES.get(bytes[at++]);
+        Timeline.Type readType() {
+            return TYPES.get(bytes[offset++]);
         }
 
-        int number() {
+        int readVarInt() {
             int value = 0;
             for (int shift = 0; ; shift += 7) {
-                byte part = bytes[at++];
+                byte part = bytes[offset++];
                 value |= (part & 0x7f) << shift;
                 if (part >= 0) {
                     return value;
@@ -64,45 +64,45 @@ final class CompactTimeline {
 
     /** Records an event. If the size limit has been reached, drops the event and marks the timeline incomplete. */
     void add(long now, Timeline.Type type, @Nullable String branch, @Nullable String detail) {
-        if (size + LONGEST_EVENT > MOST_BYTES) {
-            full = true;
+        if (size + MAX_EVENT_BYTES > MAX_BYTES) {
+            truncated = true;
             return;
         }
-        int branchAt = branch == null ? 0 : placeOf(branch);
-        append(now, type, branchAt, detail == null ? 0 : placeOf(detail));
+        int branchIndex = branch == null ? 0 : intern(branch);
+        append(now, type, branchIndex, detail == null ? 0 : intern(detail));
     }
 
     /** Records a failed delivery attempt. If the branch's last event is also a retry, only its error is replaced. */
     void addRetry(long now, String branch, String error) {
-        int branchAt = placeOf(branch);
-        int last = detailOfLastRetry(branchAt);
+        int branchIndex = intern(branch);
+        int last = detailOfLastRetry(branchIndex);
         if (last > 0) {
-            words[last - 1] = error;
+            strings[last - 1] = error;
             published = size;
-        } else if (size + LONGEST_EVENT > MOST_BYTES) {
-            full = true;
+        } else if (size + MAX_EVENT_BYTES > MAX_BYTES) {
+            truncated = true;
         } else {
             // The error gets its own slot in the string table, because the next error overwrites it.
-            append(now, Timeline.Type.RETRIED, branchAt, addWord(error));
+            append(now, Timeline.Type.RETRIED, branchIndex, addString(error));
         }
     }
 
-    private void append(long now, Timeline.Type type, int branchAt, int detailAt) {
+    private void append(long now, Timeline.Type type, int branchIndex, int detailIndex) {
         if (size == 0) {
             start = now;
         }
-        if (size + LONGEST_EVENT > events.length) {
+        if (size + MAX_EVENT_BYTES > events.length) {
             events = Arrays.copyOf(events, 2 * events.length);
         }
         byte[] bytes = events;
         bytes[size++] = (byte) TYPES.indexOf(type);
-        write(bytes, (int) Math.min(Integer.MAX_VALUE, Math.max(0, now - start)));
-        write(bytes, branchAt);
-        write(bytes, detailAt);
+        writeVarInt(bytes, (int) Math.min(Integer.MAX_VALUE, Math.max(0, now - start)));
+        writeVarInt(bytes, branchIndex);
+        writeVarInt(bytes, detailIndex);
         published = size;
     }
 
-    private void write(byte[] bytes, int value) {
+    private void writeVarInt(byte[] bytes, int value) {
         int rest = value;
         while (rest > 0x7f) {
             bytes[size++] = (byte) (rest | 0x80);
@@ -111,67 +111,69 @@ final class CompactTimeline {
         bytes[size++] = (byte) rest;
     }
 
-    private int placeOf(String word) {
-        for (int i = 0; i < wordCount; i++) {
-            if (word.equals(words[i])) {
+    private int intern(String value) {
+        for (int i = 0; i < stringCount; i++) {
+            if (value.equals(strings[i])) {
                 return i + 1;
             }
         }
-        return addWord(word);
+        return addString(value);
     }
 
-    private int addWord(String word) {
-        if (wordCount == words.length) {
-            words = Arrays.copyOf(words, 2 * words.length);
+    private int addString(String value) {
+        if (stringCount == strings.length) {
+            strings = Arrays.copyOf(strings, 2 * strings.length);
         }
-        words[wordCount++] = word;
-        return wordCount;
+        strings[stringCount++] = value;
+        return stringCount;
     }
 
     /** Returns the string table position of the detail if the branch's last event is a retry, otherwise 0. */
     private int detailOfLastRetry(int branch) {
         Cursor cursor = new Cursor(events);
-        int found = 0;
-        while (cursor.at < size) {
-            Timeline.Type type = cursor.type();
-            int unused = cursor.number();
-            boolean same = cursor.number() == branch;
-            int detail = cursor.number();
+        int detailIndex = 0;
+        while (cursor.offset < size) {
+            Timeline.Type type = cursor.readType();
+            int unused = cursor.readVarInt();
+            boolean same = cursor.readVarInt() == branch;
+            int detail = cursor.readVarInt();
             if (same) {
-                found = type == Timeline.Type.RETRIED ? detail : 0;
+                detailIndex = type == Timeline.Type.RETRIED ? detail : 0;
             }
         }
-        return found;
+        return detailIndex;
     }
 
     /** Returns the events recorded so far. May be called on any thread. */
     Timeline read() {
-        List<Event> read = read(0, published);
-        boolean whole = !full && !read.isEmpty() && read.getFirst().type() == Timeline.Type.BEGUN;
-        return new Timeline(read, whole);
+        List<Event> decoded = read(0, published);
+        boolean complete =
+                !truncated && !decoded.isEmpty() && decoded.getFirst().type() == Timeline.Type.BEGUN;
+        return new Timeline(decoded, complete);
     }
 
     /** Returns the events recorded since the previous call. Must be called on the event loop. */
     List<Event> readNew() {
-        List<Event> read = read(told, size);
-        told = size;
-        return read;
+        List<Event> decoded = read(streamedOffset, size);
+        streamedOffset = size;
+        return decoded;
     }
 
     private List<Event> read(int from, int end) {
         Cursor cursor = new Cursor(events);
-        cursor.at = from;
-        @Nullable String[] texts = words;
-        List<Event> read = new ArrayList<>();
-        while (cursor.at < end) {
-            Timeline.Type type = cursor.type();
-            long at = start + cursor.number();
-            read.add(new Event(at, type, word(texts, cursor.number()), word(texts, cursor.number())));
+        cursor.offset = from;
+        @Nullable String[] table = strings;
+        List<Event> decoded = new ArrayList<>();
+        while (cursor.offset < end) {
+            Timeline.Type type = cursor.readType();
+            long at = start + cursor.readVarInt();
+            decoded.add(
+                    new Event(at, type, stringAt(table, cursor.readVarInt()), stringAt(table, cursor.readVarInt())));
         }
-        return read;
+        return decoded;
     }
 
-    private static @Nullable String word(@Nullable String[] texts, int place) {
-        return place == 0 ? null : texts[place - 1];
+    private static @Nullable String stringAt(@Nullable String[] table, int position) {
+        return position == 0 ? null : table[position - 1];
     }
 }

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Delivers protocol messages to participants and passes their replies back to the leader.
  *
- * <p>Each endpoint has its own queue, called a lane. A lane retries a message until it receives a matching reply, or
+ * <p>Each endpoint has its own queue, which retries a message until it receives a matching reply, or
  * until the message is replaced or withdrawn.
  */
 public interface Delivery extends Endpoints {
 
-    /** The maximum number of messages queued in one lane. */
-    int LANE_CAPACITY = 1_024;
+    /** The maximum number of messages queued in one queue. */
+    int QUEUE_CAPACITY = 1_024;
 
     /**
      * The destination of a message.
@@ -30,11 +30,11 @@ public interface Delivery extends Endpoints {
     record Outbound(Address to, Message message) {}
 
     /**
-     * Offers messages to the lane of one endpoint. A newer message for a branch replaces an older one.
+     * Offers messages to the queue of one endpoint. A newer message for a branch replaces an older one.
      *
      * @param messages the messages, all addressed to that endpoint
-     * @param listener notified of replies, and when the lane has capacity again
-     * @return the number of messages accepted from the start of the list. If the lane could not accept all of them,
+     * @param listener notified of replies, and when the queue has capacity again
+     * @return the number of messages accepted from the start of the list. If the queue could not accept all of them,
      *     {@link Listener#laneFree} is called once later
      */
     int offer(String endpoint, List<Outbound> messages, Listener listener);
@@ -57,17 +57,17 @@ public interface Delivery extends Endpoints {
 
     /** Receives delivery results on the delivery threads. Implementations must not block or throw. */
     interface Listener {
-        /** Called when a reply arrives. If the reply settles the message, the message has already left its lane. */
+        /** Called when a reply arrives. If the reply settles the message, the message has already left its queue. */
         void replied(Message message, Reply reply);
 
         /**
-         * Called when a delivery attempt fails. The lane keeps retrying.
+         * Called when a delivery attempt fails. The queue keeps retrying.
          *
          * @param error a description of the failure for operators
          */
         void failed(Message message, String error);
 
-        /** Called when an endpoint's lane has capacity again. */
+        /** Called when an endpoint's queue has capacity again. */
         void laneFree(String endpoint);
     }
 }

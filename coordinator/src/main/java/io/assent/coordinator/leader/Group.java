@@ -67,9 +67,9 @@ public interface Group {
     /**
      * Enlists a branch. The {@code created} flag of the response indicates whether the branch is new.
      *
-     * @param most the maximum number of branches that the transaction may have
+     * @param maxBranches the maximum number of branches that the transaction may have
      */
-    CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int most);
+    CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int maxBranches);
 
     /**
      * Requests a commit. Responds at the point given by {@code await}, or immediately if the request is rejected.
@@ -109,9 +109,9 @@ public interface Group {
      * Returns a view of a transaction whose outcome this node has proved. Falls back to that outcome alone if no
      * details are available.
      */
-    default Transaction show(TransactionId id, OutcomeReader.Answer proved) {
+    default Transaction show(TransactionId id, OutcomeReader.Answer knownOutcome) {
         Transaction shown = show(id);
-        return shown == null || shown.outcome() == null ? Transaction.finished(id, proved) : shown;
+        return shown == null || shown.outcome() == null ? Transaction.finished(id, knownOutcome) : shown;
     }
 
     /** Returns the events that the current leader on this node has recorded and still holds for a transaction. */

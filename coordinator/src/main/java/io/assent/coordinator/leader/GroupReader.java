@@ -28,29 +28,29 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
     Transaction show(TransactionId id) {
         TransactionTable.Entry entry = table == null ? null : table.get(id);
         if (entry != null) {
-            return entry.begun() == null ? entry.show() : null;
+            return entry.beginResponse() == null ? entry.toView() : null;
         }
-        TransactionStatus standing = state.read(id);
+        TransactionStatus status = state.read(id);
         TransactionTable.Entry recent = table == null ? null : table.recent(id);
-        if (recent != null && !(standing instanceof TransactionStatus.Expired)) {
-            return recent.show();
+        if (recent != null && !(status instanceof TransactionStatus.Expired)) {
+            return recent.toView();
         }
-        if (standing instanceof TransactionStatus.Open open) {
+        if (status instanceof TransactionStatus.Open open) {
             return Transaction.of(open.transaction());
         }
-        OutcomeReader.Answer answer = OutcomeReader.read(state, table, id);
-        return switch (answer.status()) {
-            case COMMITTED, ABORTED -> Transaction.finished(id, answer);
+        OutcomeReader.Answer outcome = OutcomeReader.read(state, table, id);
+        return switch (outcome.status()) {
+            case COMMITTED, ABORTED -> Transaction.finished(id, outcome);
             case PENDING, EXPIRED, NEVER_ISSUED -> null;
         };
     }
 
     /** Returns the timeline that this leader has recorded for a transaction, or {@link Timeline#NONE}. */
     Timeline timeline(TransactionId id) {
-        TransactionTable.Entry known = table == null ? null : table.getOrRecent(id);
-        return known == null || known.begun() != null
+        TransactionTable.Entry entry = table == null ? null : table.getOrRecent(id);
+        return entry == null || entry.beginResponse() != null
                 ? Timeline.NONE
-                : known.timeline().read();
+                : entry.timeline().read();
     }
 
     OutcomeReader.Answer outcome(TransactionId id) {
@@ -67,41 +67,42 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
 
     /** Streams the unfinished transactions. */
     Stream<Listed> open() {
-        TransactionTable led = table;
-        if (led == null) {
-            return state.open().stream().map(open -> listed(open, false));
+        TransactionTable leaderTable = table;
+        if (leaderTable == null) {
+            return state.open().stream().map(open -> toListed(open, false));
         }
-        Stream<Listed> atWork = led.entries().stream()
-                .filter(entry -> entry.begun() == null)
-                .map(entry -> listed(entry.role(), () -> Situation.of(entry, sinceOf(entry))));
+        Stream<Listed> active = leaderTable.entries().stream()
+                .filter(entry -> entry.beginResponse() == null)
+                .map(entry -> toListed(entry.role(), () -> Situation.of(entry, phaseStartMillis(entry))));
         // Open in the log but not in the table: either not adopted yet, or finished except for a heuristic outcome.
         Stream<Listed> others = state.open().stream()
-                .filter(open -> !led.contains(open.id()))
+                .filter(open -> !leaderTable.contains(open.id()))
                 .map(open -> {
-                    TransactionTable.Entry ended = led.recent(open.id());
+                    TransactionTable.Entry ended = leaderTable.recent(open.id());
                     return ended == null
-                            ? listed(open, true)
-                            : listed(ended.role(), () -> Situation.ended(ended.show(), open.heuristics()));
+                            ? toListed(open, true)
+                            : toListed(ended.role(), () -> Situation.ended(ended.toView(), open.heuristics()));
                 });
-        return Stream.concat(atWork, others);
+        return Stream.concat(active, others);
     }
 
     /** Streams the recently finished transactions that the leader still holds, newest first within each outcome. */
     Stream<Listed> ended() {
         return table == null
                 ? Stream.empty()
-                : table.recent().map(entry -> listed(entry.role(), () -> Situation.ended(entry.show(), List.of())));
+                : table.recent().map(entry -> toListed(entry.role(), () -> Situation.ended(entry.toView(), List.of())));
     }
 
-    private long sinceOf(TransactionTable.Entry entry) {
+    private long phaseStartMillis(TransactionTable.Entry entry) {
         return clock.millis() - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - entry.phaseSince());
     }
 
-    private static Listed listed(CoordinatorRole role, Supplier<Situation> situation) {
+    private static Listed toListed(CoordinatorRole role, Supplier<Situation> situation) {
         return new Listed(role.id(), Listed.bornAt(role.origin().createdAt(), role.decidedAt()), situation);
     }
 
-    private static Listed listed(OpenTransaction open, boolean led) {
-        return new Listed(open.id(), Listed.bornAt(open.createdAt(), open.decidedAt()), () -> Situation.of(open, led));
+    private static Listed toListed(OpenTransaction open, boolean leaderTable) {
+        return new Listed(
+                open.id(), Listed.bornAt(open.createdAt(), open.decidedAt()), () -> Situation.of(open, leaderTable));
     }
 }

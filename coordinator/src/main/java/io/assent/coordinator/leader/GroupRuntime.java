@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
 public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupRuntime.class);
-    private static final long LONGEST_WAIT_MILLIS = 1_000;
+    private static final long MAX_WAIT_MILLIS = 1_000;
 
     /** Above this number of open transactions, requests and replies tend to arrive in bursts, so the loop lingers. */
-    private static final int MANY = 16;
+    private static final int LINGER_THRESHOLD = 16;
 
     private static final long LINGER_NANOS = 200_000;
-    private static final long LONGEST_LINGER_MILLIS = 20;
+    private static final long MAX_LINGER_MILLIS = 20;
 
     private final int number;
     private final Log log;
@@ -73,7 +73,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
      */
     public void start(BiConsumer<String, Throwable> onFailure) {
         thread.setUncaughtExceptionHandler(
-                (dead, failure) -> onFailure.accept("The event loop of group " + number + " failed.", failure));
+                (failedThread, failure) -> onFailure.accept("The event loop of group " + number + " failed.", failure));
         log.listen(this);
         thread.start();
     }
@@ -93,17 +93,17 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private void run() {
         while (!closed) {
             boolean slept = mailbox.await(millisToWait());
-            if (slept && openTransactions() > MANY) {
+            if (slept && openTransactions() > LINGER_THRESHOLD) {
                 linger();
             }
             mailbox.drain(this::handle, this::handle);
-            Leader present = leader;
-            if (present != null && present.work()) {
+            Leader current = leader;
+            if (current != null && current.runIteration()) {
                 retire();
             }
         }
         retire();
-        mailbox.drain(notification -> {}, request -> request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        mailbox.drain(notification -> {}, request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
     }
 
     /**
@@ -116,15 +116,15 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private static void linger() {
         LockSupport.parkNanos(LINGER_NANOS);
         try {
-            Thread.startVirtualThread(() -> {}).join(LONGEST_LINGER_MILLIS);
+            Thread.startVirtualThread(() -> {}).join(MAX_LINGER_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private long millisToWait() {
-        Leader present = leader;
-        return Math.min(LONGEST_WAIT_MILLIS, present == null ? LONGEST_WAIT_MILLIS : present.millisToNextWork());
+        Leader current = leader;
+        return Math.min(MAX_WAIT_MILLIS, current == null ? MAX_WAIT_MILLIS : current.millisUntilNextTask());
     }
 
     private void handle(Notification notification) {
@@ -146,26 +146,26 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
                 retire();
             }
             case Notification.OfBatch ofBatch -> {
-                Leader present = leader;
-                if (present != null) {
-                    present.handle(ofBatch);
+                Leader current = leader;
+                if (current != null) {
+                    current.handle(ofBatch);
                 }
             }
             case Notification.OfTable ofTable -> {
-                Leader present = leader;
-                if (present != null && present.table() == ofTable.table()) {
-                    present.handle(ofTable);
+                Leader current = leader;
+                if (current != null && current.table() == ofTable.table()) {
+                    current.handle(ofTable);
                 }
             }
         }
     }
 
     private void handle(Request request) {
-        Leader present = leader;
-        if (present == null) {
-            request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+        Leader current = leader;
+        if (current == null) {
+            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
         } else {
-            present.handle(request);
+            current.handle(request);
         }
     }
 
@@ -174,10 +174,10 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
      * cleared, because readers may still hold it (U2).
      */
     private void retire() {
-        Leader old = leader;
+        Leader previous = leader;
         leader = null;
-        if (old != null) {
-            old.retire();
+        if (previous != null) {
+            previous.retire();
         }
     }
 
@@ -187,8 +187,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int most) {
-        return offer(new Request.Enlist(id, member, most, new CompletableFuture<>()));
+    public CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int maxBranches) {
+        return offer(new Request.Enlist(id, member, maxBranches, new CompletableFuture<>()));
     }
 
     @Override
@@ -219,11 +219,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     private CompletableFuture<LeaderAnswer> offer(Request request) {
         if (closed) {
-            request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
         } else {
             mailbox.offer(request);
         }
-        return request.answer();
+        return request.response();
     }
 
     @Override
@@ -252,10 +252,10 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     private GroupReader reader() {
-        Leader present = leader;
+        Leader current = leader;
         return new GroupReader(
                 log.state(),
-                present == null ? null : present.table(),
+                current == null ? null : current.table(),
                 context.settings().clock());
     }
 
@@ -286,8 +286,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public int openTransactions() {
-        Leader present = leader;
-        return present == null ? 0 : present.table().size();
+        Leader current = leader;
+        return current == null ? 0 : current.table().size();
     }
 
     @Override

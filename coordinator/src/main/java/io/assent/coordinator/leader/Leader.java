@@ -32,20 +32,20 @@ import org.slf4j.LoggerFactory;
 final class Leader {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
-    private static final int TAKE_OVERS_A_TURN = 256;
+    private static final int MAX_ADOPTIONS_PER_ITERATION = 256;
 
     private final Context context;
     private final TransactionTable table;
     private final AppendPipeline pipeline;
     private final Outbox outbox;
     private final TransactionDriver driver;
-    private final AnswerWaiters answers = new AnswerWaiters();
-    private final Resolutions resolutions;
-    private final Retention retention;
+    private final ResponseWaiters waiters = new ResponseWaiters();
+    private final PendingResolutions resolutions;
+    private final RetentionCheck retention;
     private final ReplicaRegistration registration;
     private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
-    private final Iterator<OpenTransaction> found;
-    private final StateAnswers stateAnswers;
+    private final Iterator<OpenTransaction> transactionsToAdopt;
+    private final StateResponses stateResponses;
     private final Protocols protocols;
 
     /** The collaborators and settings shared by the successive leaders of a group on this node. */
@@ -70,16 +70,16 @@ final class Leader {
         table = new TransactionTable(term, context.settings().limits());
         pipeline = new AppendPipeline(context.log(), term);
         outbox = new Outbox(context.delivery(), context.mailbox(), table);
-        retention = new Retention(context.settings().limits(), context.now());
+        retention = new RetentionCheck(context.settings().limits(), context.now());
         registration = new ReplicaRegistration(context.now());
-        found = state().open().iterator();
-        stateAnswers = new StateAnswers(
+        transactionsToAdopt = state().open().iterator();
+        stateResponses = new StateResponses(
                 new GroupReader(state(), table, context.settings().clock()));
-        resolutions = new Resolutions(stateAnswers);
-        driver = new TransactionDriver(context, table, pipeline, outbox, answers, resolutions);
+        resolutions = new PendingResolutions(stateResponses);
+        driver = new TransactionDriver(context, table, pipeline, outbox, waiters, resolutions);
         protocols = driver.protocols();
         if (state().founded() == null) {
-            found();
+            initializeGroup();
         }
     }
 
@@ -88,7 +88,7 @@ final class Leader {
     }
 
     /** Queues the record that initializes a new group. No transaction can begin until it has been applied. */
-    private void found() {
+    private void initializeGroup() {
         SecureRandom secure = new SecureRandom();
         byte[] key = new byte[IncarnationKey.LENGTH];
         secure.nextBytes(key);
@@ -119,26 +119,26 @@ final class Leader {
      *
      * @return true if this leader has been deposed
      */
-    boolean work() {
+    boolean runIteration() {
         long now = context.now();
-        for (TransactionTable.Entry due = table.due(now); due != null; due = table.due(now)) {
-            driver.advance(due, due.role().on(new CoordinatorEvent.TimerFired(outbox.obstacles(due)), now));
+        for (TransactionTable.Entry due = table.pollExpiredTimer(now); due != null; due = table.pollExpiredTimer(now)) {
+            driver.advance(due, due.role().on(new CoordinatorEvent.TimerFired(outbox.collectVoteProblems(due)), now));
         }
-        for (int i = 0; i < TAKE_OVERS_A_TURN && found.hasNext(); i++) {
+        for (int i = 0; i < MAX_ADOPTIONS_PER_ITERATION && transactionsToAdopt.hasNext(); i++) {
             // The iterator may be stale, so look up the current state.
-            TransactionId id = found.next().id();
+            TransactionId id = transactionsToAdopt.next().id();
             OpenTransaction open = state().open(id);
             if (open != null && id.birthTerm() < table.term() && !table.contains(id)) {
-                driver.takeOver(open);
+                driver.adopt(open);
             }
         }
-        if (now >= retention.next()) {
-            List.copyOf(table.entries()).forEach(this::look);
+        if (now >= retention.nextCheckAt()) {
+            List.copyOf(table.entries()).forEach(this::refreshStatus);
         }
-        protocols.work(now);
-        retention.due(now, state(), table, protocols).ifPresent(pipeline::add);
-        registration.due(now, state(), context.log()).ifPresent(pipeline::add);
-        beat(now);
+        protocols.runDueTasks(now);
+        retention.pollRecord(now, state(), table, protocols).ifPresent(pipeline::add);
+        registration.pollRecord(now, state(), context.log()).ifPresent(pipeline::add);
+        sendHeartbeat(now);
         if (!driver.isDeposed()) {
             pipeline.flush(now);
             outbox.flush();
@@ -147,23 +147,23 @@ final class Leader {
     }
 
     /** Appends an empty entry if the log has been idle for a heartbeat interval, which keeps bounded reads fresh. */
-    private void beat(long now) {
+    private void sendHeartbeat(long now) {
         long interval = context.settings().heartbeat().toMillis();
         if (interval > 0 && pipeline.isIdle() && now - pipeline.lastFlush() >= interval) {
             pipeline.addBarrier(new CompletableFuture<>());
         }
     }
 
-    long millisToNextWork() {
-        if (found.hasNext()) {
+    long millisUntilNextTask() {
+        if (transactionsToAdopt.hasNext()) {
             return 0;
         }
         long now = context.now();
         long interval = context.settings().heartbeat().toMillis();
-        long beat = interval > 0 && pipeline.isIdle() ? pipeline.lastFlush() + interval : Long.MAX_VALUE;
-        long next = Math.min(beat, Math.min(table.nextAlarm(), retention.next()));
-        next = Math.min(next, Math.min(protocols.nextWork(), registration.next()));
-        return Math.max(0, Math.min(next - now, pipeline.millisUntilResume(now)));
+        long heartbeatAt = interval > 0 && pipeline.isIdle() ? pipeline.lastFlush() + interval : Long.MAX_VALUE;
+        long next = Math.min(heartbeatAt, Math.min(table.nextTimerAt(), retention.nextCheckAt()));
+        next = Math.min(next, Math.min(protocols.nextTaskAt(), registration.nextCheckAt()));
+        return Math.max(0, Math.min(next - now, pipeline.millisUntilFlush(now)));
     }
 
     // Notifications from the log and from delivery
@@ -174,11 +174,11 @@ final class Leader {
             return;
         }
         switch (result) {
-            case Notification.Refused r -> pipeline.again(batch, false, context.now());
-            case Notification.Unknown r -> pipeline.again(batch, true, context.now());
+            case Notification.Refused r -> pipeline.requeue(batch, false, context.now());
+            case Notification.Unknown r -> pipeline.requeue(batch, true, context.now());
             case Notification.Applied applied -> {
                 for (int i = 0; i < batch.records().size(); i++) {
-                    applied(batch.records().get(i), applied.results().get(i));
+                    handleApplied(batch.records().get(i), applied.results().get(i));
                 }
                 batch.barriers()
                         .forEach(
@@ -187,32 +187,32 @@ final class Leader {
         }
     }
 
-    private void applied(LogRecord record, ApplyResult result) {
+    private void handleApplied(LogRecord record, ApplyResult result) {
         if (!(record instanceof LogRecord.OfTransaction ofTransaction)) {
             return;
         }
-        TransactionTable.Entry entry = table.concernedBy(ofTransaction);
-        answers.applied(record, result, entry);
+        TransactionTable.Entry entry = table.findAffectedBy(ofTransaction);
+        waiters.completeEnlistment(record, result, entry);
         if (entry != null) {
-            resolutions.note(record, result, entry.timeline(), context.now());
-            applied(entry, ofTransaction, result);
+            resolutions.addToTimeline(record, result, entry.timeline(), context.now());
+            handleApplied(entry, ofTransaction, result);
             if (record instanceof LogRecord.HeuristicResolved && !table.contains(ofTransaction.transaction())) {
-                context.settings().archive().add(entry.show(), entry.timeline()::read);
+                context.settings().archive().add(entry.toView(), entry.timeline()::read);
             }
         }
-        Request.Resolve told = resolutions.applied(record, result);
-        if (told != null) {
-            handle(told);
+        Request.Resolve resolveRequest = resolutions.complete(record, result);
+        if (resolveRequest != null) {
+            handle(resolveRequest);
         }
     }
 
-    private void applied(TransactionTable.Entry entry, LogRecord.OfTransaction record, ApplyResult result) {
-        CompletableFuture<LeaderAnswer> begun = entry.begun();
-        entry.tellWhenBegun(null);
-        OpenTransaction standing = state().open(record.transaction());
-        driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, result, standing), context.now()));
-        if (begun != null) {
-            begun.complete(stateAnswers.keyedBegin(entry, result));
+    private void handleApplied(TransactionTable.Entry entry, LogRecord.OfTransaction record, ApplyResult result) {
+        CompletableFuture<LeaderAnswer> beginResponse = entry.beginResponse();
+        entry.setBeginResponse(null);
+        OpenTransaction open = state().open(record.transaction());
+        driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, result, open), context.now()));
+        if (beginResponse != null) {
+            beginResponse.complete(stateResponses.forKeyedBegin(entry, result));
         }
     }
 
@@ -221,7 +221,7 @@ final class Leader {
             case Notification.Replied replied -> {
                 TransactionTable.Entry entry = table.get(replied.message().transaction());
                 if (entry != null) {
-                    entry.contact(replied.message().branch(), null);
+                    entry.recordAttempt(replied.message().branch(), null);
                     driver.advance(
                             entry,
                             entry.role()
@@ -229,19 +229,19 @@ final class Leader {
                                             new CoordinatorEvent.Replied(replied.message(), replied.reply()),
                                             context.now()));
                     if (replied.reply() instanceof Reply.Expired) {
-                        expired(entry, replied.message());
+                        handleExpiredReply(entry, replied.message());
                     }
                 }
             }
             case Notification.Failed failed -> {
                 TransactionTable.Entry entry = table.get(failed.message().transaction());
                 if (entry != null) {
-                    entry.contact(failed.message().branch(), failed.error());
+                    entry.recordAttempt(failed.message().branch(), failed.error());
                     entry.timeline().addRetry(context.now(), failed.message().branch(), failed.error());
                 }
             }
-            case Notification.LaneFree free -> outbox.offerAgain(free.endpoint());
-            case Notification.Then then -> then.action().run();
+            case Notification.CapacityAvailable available -> outbox.requeueBacklog(available.endpoint());
+            case Notification.Callback callback -> callback.action().run();
         }
     }
 
@@ -249,12 +249,14 @@ final class Leader {
      * Handles an EXPIRED reply. It is legitimate if the log has already finished the transaction. Otherwise the
      * participant has forgotten an unfinished transaction, which is logged as an error.
      */
-    private void expired(TransactionTable.Entry entry, Message message) {
-        look(entry);
-        boolean alarming = message instanceof Message.Prepare
+    private void handleExpiredReply(TransactionTable.Entry entry, Message message) {
+        refreshStatus(entry);
+        boolean unexpected = message instanceof Message.Prepare
                 || message instanceof Message.PreCommit
                 || message instanceof Message.Commit;
-        if (alarming && table.contains(message.transaction()) && entry.warn(message.branch(), Transaction.FORGOTTEN)) {
+        if (unexpected
+                && table.contains(message.transaction())
+                && entry.setLastError(message.branch(), Transaction.FORGOTTEN_ERROR)) {
             LOG.error(
                     "A participant has forgotten an unfinished transaction: transaction={} branch={} phase={}",
                     message.transaction(),
@@ -267,9 +269,9 @@ final class Leader {
      * Checks the applied state of a transaction whose participants are still being contacted. Records that an earlier
      * leader had in flight may have finished it already (L7).
      */
-    private void look(TransactionTable.Entry entry) {
+    private void refreshStatus(TransactionTable.Entry entry) {
         CoordinatorRole role = entry.role();
-        if (!isTelling(role.phase())) {
+        if (!isContactingParticipants(role.phase())) {
             return;
         }
         Step step = role.on(new CoordinatorEvent.Looked(state().read(role.id())), context.now());
@@ -279,7 +281,7 @@ final class Leader {
         }
     }
 
-    private static boolean isTelling(Phase phase) {
+    private static boolean isContactingParticipants(Phase phase) {
         return phase == Phase.PRE_COMMITTING || phase == Phase.COMMITTING || phase == Phase.DELEGATED;
     }
 
@@ -288,10 +290,10 @@ final class Leader {
     void handle(Request request) {
         switch (request) {
             case Request.Begin begin -> begin(begin);
-            case Request.Barrier barrier -> pipeline.addBarrier(barrier.answer());
+            case Request.Barrier barrier -> pipeline.addBarrier(barrier.response());
             case Request.Settle settle -> {
                 driver.recover(settle.id());
-                settle.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+                settle.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
             }
             case Request.OfTransaction ofTransaction -> handle(ofTransaction);
         }
@@ -301,30 +303,30 @@ final class Leader {
         Group.Begin begin = request.begin();
         LogRecord.Founded founded = state().founded();
         if (founded == null) {
-            request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
             return;
         }
         RuntimeLimits limits = context.settings().limits();
-        if (table.size() >= limits.openTransactions() || pipeline.pending() >= limits.pendingRecords()) {
-            request.answer().complete(LeaderAnswer.Plain.OVERLOADED);
+        if (table.size() >= limits.openTransactions() || pipeline.pendingCount() >= limits.pendingRecords()) {
+            request.response().complete(LeaderAnswer.Plain.OVERLOADED);
             return;
         }
         String key = begin.key();
-        GroupState.KeyedBegin before = key == null ? null : state().begunUnder(key);
-        if (before != null) {
-            boolean same = before.digest().equals(begin.digest());
+        GroupState.KeyedBegin earlier = key == null ? null : state().begunUnder(key);
+        if (earlier != null) {
+            boolean sameDigest = earlier.digest().equals(begin.digest());
             // The key's holder may be the only one who knows this transaction, so recover its outcome from the
-            // acceptors here. A matching request that starts the recovery is told to retry.
-            boolean lost = driver.recover(before.transaction()) != null;
-            request.answer()
+            // acceptors here. A matching request that starts the recovery must be retried.
+            boolean recovering = driver.recover(earlier.transaction()) != null;
+            request.response()
                     .complete(
-                            same && lost
+                            sameDigest && recovering
                                     ? LeaderAnswer.Plain.LEADER_CHANGED
-                                    : stateAnswers.begunBefore(before.transaction(), same));
+                                    : stateResponses.forDuplicateBegin(earlier.transaction(), sameDigest));
             return;
         }
         CommitProtocol protocol = protocols.of(begin.protocol());
-        if (!protocol.isReady(() -> begin(request), request.answer())) {
+        if (!protocol.isReady(() -> begin(request), request.response())) {
             return;
         }
         TransactionId id = TransactionId.issue(
@@ -344,21 +346,21 @@ final class Leader {
                 key == null ? null : begin.digest());
         Step step = protocol.begin(origin);
         TransactionTable.Entry entry = table.addIssued(
-                step.next(), begin.description(), key == null ? null : request.answer(), context.nanos());
+                step.next(), begin.description(), key == null ? null : request.response(), context.nanos());
         entry.timeline().add(now, Timeline.Type.BEGUN, null, null);
         driver.advance(entry, step);
         if (key == null) {
-            request.answer().complete(new LeaderAnswer.Shown(entry.show(), true));
+            request.response().complete(new LeaderAnswer.Shown(entry.toView(), true));
         }
     }
 
     private void handle(Request.OfTransaction request) {
-        if (!request.named().isEmpty()) {
+        if (!request.reportedBranches().isEmpty()) {
             // The callback runs on the event loop, which completes the response. It is skipped if the caller cancels.
-            var unused = request.answer().thenAccept(answer -> {
-                if (answer instanceof LeaderAnswer.Shown shown
+            var unused = request.response().thenAccept(response -> {
+                if (response instanceof LeaderAnswer.Shown shown
                         && shown.transaction().outcome() == Outcome.ABORTED) {
-                    outbox.tellAlso(request.named(), shown.transaction());
+                    outbox.abortUnenlisted(request.reportedBranches(), shown.transaction());
                 }
             });
         }
@@ -367,16 +369,16 @@ final class Leader {
         if (open != null) {
             // A transaction that this leader has finished remains open in the log only for a heuristic outcome.
             TransactionTable.Entry ended = table.recent(request.id());
-            entry = ended == null ? driver.takeOver(open) : ended;
+            entry = ended == null ? driver.adopt(open) : ended;
         }
         if (entry == null && !(request instanceof Request.Enlist)) {
             entry = driver.recover(request.id());
         }
         if (entry == null) {
-            request.answer().complete(stateAnswers.to(request));
+            request.response().complete(stateResponses.forRequest(request));
         } else if (request instanceof Request.Enlist
-                && pipeline.pending() >= context.settings().limits().pendingRecords()) {
-            request.answer().complete(LeaderAnswer.Plain.OVERLOADED);
+                && pipeline.pendingCount() >= context.settings().limits().pendingRecords()) {
+            request.response().complete(LeaderAnswer.Plain.OVERLOADED);
         } else {
             driver.accept(entry, request);
         }

@@ -69,6 +69,6 @@ public final class LeaderAccess {
 
     /** Runs an action on the event loop, unless this leader has stepped down by then. May be called on any thread. */
     public void execute(Runnable action) {
-        context.mailbox().post(new Notification.Then(table, action));
+        context.mailbox().post(new Notification.Callback(table, action));
     }
 }

@@ -20,7 +20,7 @@ public sealed interface LeaderAnswer {
     record Shown(Transaction transaction, boolean created) implements LeaderAnswer {}
 
     /** The request was rejected and changed nothing. */
-    record Refused(RequestRefusal why, Transaction transaction) implements LeaderAnswer {}
+    record Refused(RequestRefusal reason, Transaction transaction) implements LeaderAnswer {}
 
     /** The idempotency key was already used by a begin request with a different body. */
     record KeyTaken(TransactionId by) implements LeaderAnswer {}
@@ -47,9 +47,9 @@ public sealed interface LeaderAnswer {
     }
 
     /** Waits for a response. On timeout or interruption, cancels the future and returns an empty result. */
-    static Optional<LeaderAnswer> await(CompletableFuture<LeaderAnswer> future, Duration longest) {
+    static Optional<LeaderAnswer> await(CompletableFuture<LeaderAnswer> future, Duration timeout) {
         try {
-            return Optional.of(future.get(longest.toNanos(), TimeUnit.NANOSECONDS));
+            return Optional.of(future.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
             future.cancel(false);
             return Optional.empty();

@@ -68,9 +68,9 @@ public interface Log {
      * Asks another replica to take over leadership, which starts a new term. Does nothing if this replica is not the
      * leader or no eligible replica is reachable.
      *
-     * @param to selects the eligible replicas by id
+     * @param eligible selects the eligible replicas by id
      */
-    void handOver(Predicate<String> to);
+    void handOver(Predicate<String> eligible);
 
     /**
      * Performs one membership change towards a group in which the given node has exactly the given replica. Effective

@@ -17,26 +17,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class Mailbox {
 
-    private static final int REQUESTS_A_TURN = 512;
+    private static final int MAX_REQUESTS_PER_ITERATION = 512;
 
     private final Queue<Request> requests;
-    private final Queue<Request> endings;
+    private final Queue<Request> reservedRequests;
     private final Queue<Notification> notifications = new ConcurrentLinkedQueue<>();
-    private volatile @Nullable Thread waiting;
-    private volatile @Nullable Thread owner;
+    private volatile @Nullable Thread parkedThread;
+    private volatile @Nullable Thread loopThread;
 
     Mailbox(RuntimeLimits limits) {
         requests = new ArrayBlockingQueue<>(limits.requests());
-        endings = new ArrayBlockingQueue<>(limits.commitRequests());
+        reservedRequests = new ArrayBlockingQueue<>(limits.commitRequests());
     }
 
     /** Queues a request, or completes it with {@code OVERLOADED} if there is no capacity. */
     void offer(Request request) {
-        boolean ending = request instanceof Request.OfTransaction && !(request instanceof Request.Enlist);
-        if (requests.offer(request) || ending && endings.offer(request)) {
+        boolean finishesTransaction = request instanceof Request.OfTransaction && !(request instanceof Request.Enlist);
+        if (requests.offer(request) || finishesTransaction && reservedRequests.offer(request)) {
             wake();
         } else {
-            request.answer().complete(LeaderAnswer.Plain.OVERLOADED);
+            request.response().complete(LeaderAnswer.Plain.OVERLOADED);
         }
     }
 
@@ -46,7 +46,7 @@ final class Mailbox {
     }
 
     private void wake() {
-        Thread thread = waiting;
+        Thread thread = parkedThread;
         if (thread != null) {
             LockSupport.unpark(thread);
         }
@@ -54,45 +54,45 @@ final class Mailbox {
 
     /** Wakes the event loop so that it notices the shutdown. */
     void close() {
-        LockSupport.unpark(owner);
+        LockSupport.unpark(loopThread);
     }
 
     /** Blocks until an event is queued or the timeout elapses. Returns false if it did not have to block. */
     boolean await(long millis) {
         Thread self = Thread.currentThread();
-        owner = self;
-        waiting = self;
-        // Check only after setting `waiting`: a producer that posts later sees the field and unparks this thread.
+        loopThread = self;
+        parkedThread = self;
+        // Check only after setting `parkedThread`: a producer that posts later sees the field and unparks this thread.
         boolean idle = isEmpty() && millis > 0;
         if (idle) {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(millis));
         }
-        waiting = null;
+        parkedThread = null;
         return idle;
     }
 
     private boolean isEmpty() {
-        return requests.isEmpty() && endings.isEmpty() && notifications.isEmpty();
+        return requests.isEmpty() && reservedRequests.isEmpty() && notifications.isEmpty();
     }
 
     /** Passes all queued notifications, and then a limited number of requests, to the consumers. */
-    void drain(Consumer<Notification> toNotifications, Consumer<Request> toRequests) {
+    void drain(Consumer<Notification> notificationHandler, Consumer<Request> requestHandler) {
         Notification notification = notifications.poll();
         while (notification != null) {
-            toNotifications.accept(notification);
+            notificationHandler.accept(notification);
             notification = notifications.poll();
         }
-        drain(endings, toRequests);
-        drain(requests, toRequests);
+        drain(reservedRequests, requestHandler);
+        drain(requests, requestHandler);
     }
 
-    private static void drain(Queue<Request> queue, Consumer<Request> to) {
-        for (int i = 0; i < REQUESTS_A_TURN; i++) {
+    private static void drain(Queue<Request> queue, Consumer<Request> handler) {
+        for (int i = 0; i < MAX_REQUESTS_PER_ITERATION; i++) {
             Request request = queue.poll();
             if (request == null) {
                 return;
             }
-            to.accept(request);
+            handler.accept(request);
         }
     }
 }

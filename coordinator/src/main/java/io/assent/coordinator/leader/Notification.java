@@ -36,7 +36,7 @@ sealed interface Notification {
     record Failed(TransactionTable table, Message message, String error) implements OfTable {}
 
     /** An action to run on the event loop, typically the callback of an asynchronous response. */
-    record Then(TransactionTable table, Runnable action) implements OfTable {}
+    record Callback(TransactionTable table, Runnable action) implements OfTable {}
 
-    record LaneFree(TransactionTable table, String endpoint) implements OfTable {}
+    record CapacityAvailable(TransactionTable table, String endpoint) implements OfTable {}
 }

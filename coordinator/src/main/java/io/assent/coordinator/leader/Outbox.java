@@ -16,21 +16,21 @@ import java.util.function.Predicate;
 /**
  * Collects the outgoing messages of one event loop iteration by endpoint and passes them to {@link Delivery}.
  *
- * <p>A message that does not fit into its lane is not buffered. It is derived again from the transaction's state when
- * the lane has capacity.
+ * <p>A message that does not fit into its queue is not buffered. It is derived again from the transaction's state when
+ * the queue has capacity.
  *
  * <p>Confined to the group's event loop, except for the listener callbacks, which run on delivery threads and only post
  * to the mailbox.
  */
 final class Outbox implements Delivery.Listener {
 
-    // One more than a lane holds: if a backlog remains, the lane rejects a message and calls laneFree again later.
-    private static final int OFFER_AGAIN = Delivery.LANE_CAPACITY + 1;
+    // One more than a queue holds: if a backlog remains, the queue rejects a message and calls laneFree again later.
+    private static final int MAX_REQUEUED = Delivery.QUEUE_CAPACITY + 1;
 
     private final Delivery delivery;
     private final Mailbox mailbox;
     private final TransactionTable table;
-    private final Map<String, List<Delivery.Outbound>> waiting = new LinkedHashMap<>();
+    private final Map<String, List<Delivery.Outbound>> pendingByEndpoint = new LinkedHashMap<>();
 
     Outbox(Delivery delivery, Mailbox mailbox, TransactionTable table) {
         this.delivery = delivery;
@@ -44,7 +44,8 @@ final class Outbox implements Delivery.Listener {
     }
 
     private void add(Member member, Message message) {
-        waiting.computeIfAbsent(member.endpoint(), any -> new ArrayList<>())
+        pendingByEndpoint
+                .computeIfAbsent(member.endpoint(), any -> new ArrayList<>())
                 .add(new Delivery.Outbound(
                         new Delivery.Address(member.participant(), member.endpoint(), member.fallbackEndpoint()),
                         message));
@@ -57,19 +58,19 @@ final class Outbox implements Delivery.Listener {
      *
      * @param aborted the view of the transaction that was returned to the initiator
      */
-    void tellAlso(List<CommitMember> named, Transaction aborted) {
+    void abortUnenlisted(List<CommitMember> reportedBranches, Transaction aborted) {
         TransactionTable.Entry entry = table.get(aborted.id());
         List<Member> members = entry == null ? List.of() : entry.role().members();
-        for (CommitMember branch : named) {
+        for (CommitMember branch : reportedBranches) {
             String endpoint = branch.endpoint();
-            boolean told = members.stream()
+            boolean notified = members.stream()
                             .anyMatch(m -> m.participant().equals(branch.participant())
                                     && m.endpoint().equals(endpoint))
                     || aborted.branches().stream()
                             .anyMatch(b -> b.participant().equals(branch.participant())
                                     && Objects.equals(b.endpoint(), endpoint)
                                     && b.state() == Transaction.BranchState.ABORTED);
-            if (endpoint != null && !told) {
+            if (endpoint != null && !notified) {
                 delivery.tell(
                         new Delivery.Outbound(
                                 new Delivery.Address(branch.participant(), endpoint, branch.fallbackEndpoint()),
@@ -83,20 +84,20 @@ final class Outbox implements Delivery.Listener {
      * Returns the known reasons why members have not voted, by participant, and records each as the branch's last
      * error. A current endpoint problem takes precedence over an earlier message failure.
      */
-    Map<String, String> obstacles(TransactionTable.Entry entry) {
-        Map<String, String> obstacles = new HashMap<>();
-        for (Transaction.Branch branch : entry.show().branches()) {
+    Map<String, String> collectVoteProblems(TransactionTable.Entry entry) {
+        Map<String, String> problems = new HashMap<>();
+        for (Transaction.Branch branch : entry.toView().branches()) {
             String endpoint = branch.endpoint();
             if (branch.vote() == null && endpoint != null) {
-                String now = delivery.obstacle(endpoint);
-                String known = now == null ? branch.lastError() : now;
-                if (known != null) {
-                    entry.warn(branch.participant(), known);
-                    obstacles.put(branch.participant(), known);
+                String currentProblem = delivery.obstacle(endpoint);
+                String problem = currentProblem == null ? branch.lastError() : currentProblem;
+                if (problem != null) {
+                    entry.setLastError(branch.participant(), problem);
+                    problems.put(branch.participant(), problem);
                 }
             }
         }
-        return obstacles;
+        return problems;
     }
 
     /** Withdraws all outstanding messages of a transaction that has finished without replies to them. */
@@ -114,7 +115,7 @@ final class Outbox implements Delivery.Listener {
     }
 
     private void withdraw(String endpoint, Message message) {
-        List<Delivery.Outbound> messages = waiting.get(endpoint);
+        List<Delivery.Outbound> messages = pendingByEndpoint.get(endpoint);
         if (messages != null) {
             messages.removeIf(outbound -> outbound.message().equals(message));
         }
@@ -122,18 +123,18 @@ final class Outbox implements Delivery.Listener {
     }
 
     void flush() {
-        waiting.forEach((endpoint, messages) -> {
-            int taken = delivery.offer(endpoint, messages, this);
-            for (Delivery.Outbound left : messages.subList(taken, messages.size())) {
-                table.behind(endpoint, left.message().transaction());
+        pendingByEndpoint.forEach((endpoint, messages) -> {
+            int accepted = delivery.offer(endpoint, messages, this);
+            for (Delivery.Outbound rejected : messages.subList(accepted, messages.size())) {
+                table.addToBacklog(endpoint, rejected.message().transaction());
             }
         });
-        waiting.clear();
+        pendingByEndpoint.clear();
     }
 
-    /** Queues the outstanding messages of the transactions that found this endpoint's lane full. */
-    void offerAgain(String endpoint) {
-        for (TransactionTable.Entry entry : table.takeBehind(endpoint, OFFER_AGAIN)) {
+    /** Queues the outstanding messages of the transactions that found this endpoint's queue full. */
+    void requeueBacklog(String endpoint) {
+        for (TransactionTable.Entry entry : table.takeBacklog(endpoint, MAX_REQUEUED)) {
             CoordinatorRole role = entry.role();
             for (Message message : role.owed()) {
                 role.member(message.branch())
@@ -155,6 +156,6 @@ final class Outbox implements Delivery.Listener {
 
     @Override
     public void laneFree(String endpoint) {
-        mailbox.post(new Notification.LaneFree(table, endpoint));
+        mailbox.post(new Notification.CapacityAvailable(table, endpoint));
     }
 }

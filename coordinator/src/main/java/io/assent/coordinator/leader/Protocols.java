@@ -16,57 +16,58 @@ import java.util.function.Function;
 /** Holds a leader's {@link CommitProtocol} for each protocol and forwards lifecycle calls to all of them. */
 final class Protocols {
 
-    private final Map<Protocol, CommitProtocol> all = new EnumMap<>(Protocol.class);
-    private long nextWork;
+    private final Map<Protocol, CommitProtocol> byProtocol = new EnumMap<>(Protocol.class);
+    private long nextTaskAt;
 
     /** A protocol whose decision is a log record, and which therefore needs only its two role factories. */
-    private record OfLog(Function<Origin, Step> birth, BiFunction<OpenTransaction, Origin, Step> nextTerm)
+    private record LogBasedProtocol(
+            Function<Origin, Step> beginFactory, BiFunction<OpenTransaction, Origin, Step> adoptFactory)
             implements CommitProtocol {
         @Override
         public Step begin(Origin origin) {
-            return birth.apply(origin);
+            return beginFactory.apply(origin);
         }
 
         @Override
-        public Step takeOver(OpenTransaction found, Origin origin) {
-            return nextTerm.apply(found, origin);
+        public Step adopt(OpenTransaction open, Origin origin) {
+            return adoptFactory.apply(open, origin);
         }
     }
 
     Protocols(CommitProtocol paxosCommit) {
         for (Protocol protocol : Protocol.values()) {
-            CommitProtocol driven = switch (protocol) {
-                case TWO_PHASE -> new OfLog(TwoPhaseCoordinator::begin, TwoPhaseCoordinator::takeOver);
-                case THREE_PHASE -> new OfLog(ThreePhaseCoordinator::begin, ThreePhaseCoordinator::takeOver);
+            CommitProtocol implementation = switch (protocol) {
+                case TWO_PHASE -> new LogBasedProtocol(TwoPhaseCoordinator::begin, TwoPhaseCoordinator::takeOver);
+                case THREE_PHASE -> new LogBasedProtocol(ThreePhaseCoordinator::begin, ThreePhaseCoordinator::takeOver);
                 case PAXOS_COMMIT -> paxosCommit;
             };
-            all.put(protocol, driven);
+            byProtocol.put(protocol, implementation);
         }
     }
 
     CommitProtocol of(Protocol protocol) {
-        return Objects.requireNonNull(all.get(protocol));
+        return Objects.requireNonNull(byProtocol.get(protocol));
     }
 
-    void work(long now) {
-        nextWork = Long.MAX_VALUE;
-        all.values().forEach(protocol -> nextWork = Math.min(nextWork, protocol.work(now)));
+    void runDueTasks(long now) {
+        nextTaskAt = Long.MAX_VALUE;
+        byProtocol.values().forEach(protocol -> nextTaskAt = Math.min(nextTaskAt, protocol.runDueTasks(now)));
     }
 
-    long nextWork() {
-        return nextWork;
+    long nextTaskAt() {
+        return nextTaskAt;
     }
 
     /** Returns the furthest retention horizon that all protocols allow. */
-    Horizon forget(Horizon wanted, long now) {
-        Horizon allowed = wanted;
-        for (CommitProtocol protocol : all.values()) {
-            allowed = protocol.forget(allowed, now);
+    Horizon limitHorizon(Horizon target, long now) {
+        Horizon allowed = target;
+        for (CommitProtocol protocol : byProtocol.values()) {
+            allowed = protocol.limitHorizon(allowed, now);
         }
         return allowed;
     }
 
     void retire() {
-        all.values().forEach(CommitProtocol::retire);
+        byProtocol.values().forEach(CommitProtocol::retire);
     }
 }

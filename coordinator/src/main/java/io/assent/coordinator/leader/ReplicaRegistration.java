@@ -14,32 +14,32 @@ import java.util.TreeSet;
  */
 final class ReplicaRegistration {
 
-    private static final long LOOK_MILLIS = 1_000;
+    private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
     /** The check interval once all replicas are known. Checks continue because membership can change. */
-    private static final long IDLE_MILLIS = 5_000;
+    private static final long IDLE_CHECK_INTERVAL_MILLIS = 5_000;
 
-    private long next;
+    private long nextCheckAt;
 
     ReplicaRegistration(long now) {
-        next = now + LOOK_MILLIS;
+        nextCheckAt = now + CHECK_INTERVAL_MILLIS;
     }
 
-    long next() {
-        return next;
+    long nextCheckAt() {
+        return nextCheckAt;
     }
 
     /**
      * Returns a record for newly seen replicas, if a check is due and finds any. A single-replica group never needs
      * one, because no other replica could report the loss of its data.
      */
-    Optional<LogRecord> due(long now, GroupState state, Log log) {
-        if (now < next) {
+    Optional<LogRecord> pollRecord(long now, GroupState state, Log log) {
+        if (now < nextCheckAt) {
             return Optional.empty();
         }
         List<Log.Replica> replicas = log.status().replicas();
         if (replicas.size() < 2) {
-            next = Long.MAX_VALUE;
+            nextCheckAt = Long.MAX_VALUE;
             return Optional.empty();
         }
         TreeSet<String> holders = new TreeSet<>();
@@ -49,7 +49,7 @@ final class ReplicaRegistration {
                 holders.add(replica.id());
             }
         }
-        next = now + (holders.size() == replicas.size() ? IDLE_MILLIS : LOOK_MILLIS);
+        nextCheckAt = now + (holders.size() == replicas.size() ? IDLE_CHECK_INTERVAL_MILLIS : CHECK_INTERVAL_MILLIS);
         holders.removeAll(state.holders());
         return holders.isEmpty() ? Optional.empty() : Optional.of(new LogRecord.Holders(List.copyOf(holders)));
     }

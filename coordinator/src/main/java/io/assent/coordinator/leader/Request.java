@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 sealed interface Request {
 
     /** Returns the future for the response. The event loop completes it, unless the request cannot be queued. */
-    CompletableFuture<LeaderAnswer> answer();
+    CompletableFuture<LeaderAnswer> response();
 
     /** A request that concerns one existing transaction. */
     sealed interface OfTransaction extends Request {
         TransactionId id();
 
         /** Returns the branches that the initiator saw. Each must be notified if the transaction aborts. */
-        default List<CommitMember> named() {
+        default List<CommitMember> reportedBranches() {
             return List.of();
         }
 
@@ -36,14 +36,14 @@ sealed interface Request {
         }
     }
 
-    record Begin(Group.Begin begin, CompletableFuture<LeaderAnswer> answer) implements Request {}
+    record Begin(Group.Begin begin, CompletableFuture<LeaderAnswer> response) implements Request {}
 
     /** A request to recover the outcome of a transaction that this node cannot determine from its own state. */
-    record Settle(TransactionId id, CompletableFuture<LeaderAnswer> answer) implements Request {}
+    record Settle(TransactionId id, CompletableFuture<LeaderAnswer> response) implements Request {}
 
-    record Barrier(CompletableFuture<LeaderAnswer> answer) implements Request {}
+    record Barrier(CompletableFuture<LeaderAnswer> response) implements Request {}
 
-    record Enlist(TransactionId id, Member member, int most, CompletableFuture<LeaderAnswer> answer)
+    record Enlist(TransactionId id, Member member, int maxBranches, CompletableFuture<LeaderAnswer> response)
             implements OfTransaction {
         @Override
         public CoordinatorEvent event() {
@@ -55,10 +55,10 @@ sealed interface Request {
             TransactionId id,
             @Nullable List<CommitMember> branches,
             Group.Await await,
-            CompletableFuture<LeaderAnswer> answer)
+            CompletableFuture<LeaderAnswer> response)
             implements OfTransaction {
         @Override
-        public List<CommitMember> named() {
+        public List<CommitMember> reportedBranches() {
             return branches == null ? List.of() : branches;
         }
 
@@ -68,19 +68,23 @@ sealed interface Request {
         }
     }
 
-    record Resolve(TransactionId id, Group.Resolution told, CompletableFuture<LeaderAnswer> answer)
+    record Resolve(TransactionId id, Group.Resolution resolution, CompletableFuture<LeaderAnswer> response)
             implements OfTransaction {
         @Override
         public CoordinatorEvent.Resolved event() {
-            return new CoordinatorEvent.Resolved(told.participant(), told.outcome(), told.operator());
+            return new CoordinatorEvent.Resolved(resolution.participant(), resolution.outcome(), resolution.operator());
         }
     }
 
-    record Abort(TransactionId id, AbortReason reason, List<CommitMember> named, CompletableFuture<LeaderAnswer> answer)
+    record Abort(
+            TransactionId id,
+            AbortReason reason,
+            List<CommitMember> reportedBranches,
+            CompletableFuture<LeaderAnswer> response)
             implements OfTransaction {
         @Override
         public CoordinatorEvent event() {
-            return new CoordinatorEvent.AbortRequested(reason, named);
+            return new CoordinatorEvent.AbortRequested(reason, reportedBranches);
         }
 
         @Override

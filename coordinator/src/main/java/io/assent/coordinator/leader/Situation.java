@@ -46,9 +46,9 @@ public record Situation(
     /** Describes a transaction in the leader's table. */
     static Situation of(TransactionTable.Entry entry, long phaseSince) {
         CoordinatorRole role = entry.role();
-        Waits waits = waits(role);
+        Waits waits = waitReason(role);
         return new Situation(
-                entry.show(),
+                entry.toView(),
                 waits,
                 waits == Waits.ACKNOWLEDGEMENTS && role.decidedAt() != 0 ? role.decidedAt() : phaseSince,
                 waits == Waits.ACCEPTORS
@@ -60,13 +60,13 @@ public record Situation(
                 unresolved(role.progress().heuristics()));
     }
 
-    private static Waits waits(CoordinatorRole role) {
-        boolean byAcceptors = role.id().protocol().asksAcceptors();
+    private static Waits waitReason(CoordinatorRole role) {
+        boolean usesAcceptors = role.id().protocol().asksAcceptors();
         return switch (role.phase()) {
             case ADOPTING, DELEGATING, ABORT_DISPATCHED, RECORDING, COMMITTED -> Waits.LOG;
-            case DECIDING -> byAcceptors ? Waits.ACCEPTORS : Waits.LOG;
+            case DECIDING -> usesAcceptors ? Waits.ACCEPTORS : Waits.LOG;
             case PREPARING ->
-                role.members().stream().anyMatch(member -> member.vote() == null) || !byAcceptors
+                role.members().stream().anyMatch(member -> member.vote() == null) || !usesAcceptors
                         ? Waits.VOTES
                         : Waits.ACCEPTORS;
             case DELEGATED -> Waits.OUTCOME;
@@ -76,17 +76,17 @@ public record Situation(
     }
 
     /** Describes a transaction that has left the leader's table. Only heuristic outcomes can still be open. */
-    public static Situation ended(Transaction shown, List<HeuristicOutcome> heuristics) {
-        return new Situation(shown, Waits.NOBODY, shown.decidedAt(), List.of(), unresolved(heuristics));
+    public static Situation ended(Transaction view, List<HeuristicOutcome> heuristics) {
+        return new Situation(view, Waits.NOBODY, view.decidedAt(), List.of(), unresolved(heuristics));
     }
 
     /**
      * Describes a transaction from its replicated state.
      *
-     * @param led whether the group has a leader, which will adopt the transaction shortly
+     * @param hasLeader whether the group has a leader, which will adopt the transaction shortly
      */
-    public static Situation of(OpenTransaction open, boolean led) {
-        Transaction shown = Transaction.of(open);
+    public static Situation of(OpenTransaction open, boolean hasLeader) {
+        Transaction view = Transaction.of(open);
 
         Waits waits = switch (open.phase()) {
             case ENROLLED -> open.members() == null ? Waits.NOBODY : Waits.VOTES;
@@ -94,10 +94,10 @@ public record Situation(
             case COMMITTED -> open.owing().isEmpty() ? Waits.NOBODY : Waits.ACKNOWLEDGEMENTS;
             case ABORTED -> Waits.NOBODY;
         };
-        boolean unfinished = shown.outcome() == null || waits != Waits.NOBODY;
+        boolean unfinished = view.outcome() == null || waits != Waits.NOBODY;
         return new Situation(
-                shown,
-                unfinished && !led ? Waits.LEADER : waits,
+                view,
+                unfinished && !hasLeader ? Waits.LEADER : waits,
                 open.decidedAt(),
                 List.of(),
                 unresolved(open.heuristics()));

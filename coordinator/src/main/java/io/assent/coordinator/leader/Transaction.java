@@ -38,7 +38,8 @@ public record Transaction(
         long decidedAt,
         long completedAt) {
 
-    static final String FORGOTTEN = "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
+    static final String FORGOTTEN_ERROR =
+            "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
 
     /** The state of a transaction. The constant names are part of the API. */
     public enum State {
@@ -93,7 +94,7 @@ public record Transaction(
 
         /** Returns whether the participant has replied that it no longer knows the transaction. */
         public boolean isForgotten() {
-            return FORGOTTEN.equals(lastError);
+            return FORGOTTEN_ERROR.equals(lastError);
         }
 
         /** Returns whether the branch has voted to commit and not yet acknowledged the outcome. */
@@ -103,16 +104,19 @@ public record Transaction(
     }
 
     /** The number of delivery attempts and the last error for one branch. */
-    record Contact(int attempts, @Nullable String lastError) {
-        static final Contact NONE = new Contact(0, null);
+    record DeliveryStatus(int attempts, @Nullable String lastError) {
+        static final DeliveryStatus NONE = new DeliveryStatus(0, null);
     }
 
     /** Creates a view from the leader's in-memory state. */
     static Transaction of(
-            CoordinatorRole role, Description description, Map<String, Contact> contacts, long completedAt) {
+            CoordinatorRole role,
+            Description description,
+            Map<String, DeliveryStatus> deliveryStatuses,
+            long completedAt) {
         State state = stateOf(role.phase(), role.outcome());
         List<Branch> branches = role.members().stream()
-                .map(m -> branch(m, stateOf(m, role), contacts.get(m.participant())))
+                .map(m -> branch(m, stateOf(m, role), deliveryStatuses.get(m.participant())))
                 .toList();
         return new Transaction(
                 role.id(),
@@ -142,16 +146,16 @@ public record Transaction(
         };
     }
 
-    private static Branch branch(Member member, BranchState state, @Nullable Contact contact) {
-        Contact known = contact == null ? Contact.NONE : contact;
+    private static Branch branch(Member member, BranchState state, @Nullable DeliveryStatus deliveryStatus) {
+        DeliveryStatus status = deliveryStatus == null ? DeliveryStatus.NONE : deliveryStatus;
         return new Branch(
                 member.participant(),
                 member.endpoint().isEmpty() ? null : member.endpoint(),
                 member.fallbackEndpoint(),
                 state,
                 member.vote(),
-                known.attempts(),
-                known.lastError());
+                status.attempts(),
+                status.lastError());
     }
 
     private static BranchState stateOf(Member member, CoordinatorRole role) {
@@ -210,15 +214,15 @@ public record Transaction(
     }
 
     /** Creates a view of a finished transaction from its retained outcome alone. */
-    public static Transaction finished(TransactionId id, OutcomeReader.Answer answer) {
-        boolean committed = answer.status() == OutcomeReader.Status.COMMITTED;
+    public static Transaction finished(TransactionId id, OutcomeReader.Answer outcome) {
+        boolean committed = outcome.status() == OutcomeReader.Status.COMMITTED;
         return new Transaction(
                 id,
                 committed ? State.COMMITTED : State.ABORTED,
                 committed ? Outcome.COMMITTED : Outcome.ABORTED,
-                answer.reason(),
+                outcome.reason(),
                 List.of(),
-                answer.members().stream().map(Transaction::finishedBranch).toList(),
+                outcome.members().stream().map(Transaction::finishedBranch).toList(),
                 Description.NONE,
                 id.birthTerm(),
                 0,

@@ -29,8 +29,8 @@ final class TransactionDriver {
     private final TransactionTable table;
     private final AppendPipeline pipeline;
     private final Outbox outbox;
-    private final AnswerWaiters answers;
-    private final Resolutions resolutions;
+    private final ResponseWaiters waiters;
+    private final PendingResolutions resolutions;
     private final Protocols protocols;
     private boolean deposed;
 
@@ -39,13 +39,13 @@ final class TransactionDriver {
             TransactionTable table,
             AppendPipeline pipeline,
             Outbox outbox,
-            AnswerWaiters answers,
-            Resolutions resolutions) {
+            ResponseWaiters waiters,
+            PendingResolutions resolutions) {
         this.context = context;
         this.table = table;
         this.pipeline = pipeline;
         this.outbox = outbox;
-        this.answers = answers;
+        this.waiters = waiters;
         this.resolutions = resolutions;
         protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, table, context, pipeline)));
     }
@@ -61,7 +61,7 @@ final class TransactionDriver {
 
     /** Completes all waiting requests with {@code LEADER_CHANGED}. */
     void abandon() {
-        answers.abandon();
+        waiters.abandon();
         resolutions.abandon();
     }
 
@@ -70,40 +70,40 @@ final class TransactionDriver {
         Step step = entry.role().on(request.event(), context.now());
         boolean isNew = request instanceof Request.Enlist
                 && step.next().members().size() > entry.role().members().size();
-        RequestRefusal refusal = step.refusal();
-        if (refusal == RequestRefusal.ADOPTING) {
+        RequestRefusal rejection = step.refusal();
+        if (rejection == RequestRefusal.ADOPTING) {
             entry.defer(request);
-        } else if (refusal != null) {
-            request.answer().complete(new LeaderAnswer.Refused(refusal, entry.show()));
+        } else if (rejection != null) {
+            request.response().complete(new LeaderAnswer.Refused(rejection, entry.toView()));
         } else if (isNew
                 && request instanceof Request.Enlist enlist
-                && step.next().members().size() > enlist.most()) {
-            request.answer().complete(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
+                && step.next().members().size() > enlist.maxBranches()) {
+            request.response().complete(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
         } else if (request instanceof Request.Resolve resolve && !step.append().isEmpty()) {
             outbox.withdraw(entry.role(), resolve.event().participant()::equals);
             resolutions.await(step.append().getFirst(), resolve);
-            follow(entry, step); // No timeline events yet: the resolution is recorded once it is applied.
-            pipeline.hurry();
+            applyStep(entry, step); // No timeline events yet: the resolution is recorded once it is applied.
+            pipeline.markAwaited();
         } else {
             advance(entry, step);
             Group.Await await = request.await();
             if (await != null) {
-                answers.await(request.id(), await, request.answer());
-                answers.reached(entry);
+                waiters.await(request.id(), await, request.response());
+                waiters.completeReached(entry);
             } else if (step.append().isEmpty()) {
-                request.answer().complete(new LeaderAnswer.Shown(entry.show(), isNew));
+                request.response().complete(new LeaderAnswer.Shown(entry.toView(), isNew));
             } else {
-                answers.await(step.append().getFirst(), isNew, request.answer());
-                pipeline.hurry();
+                waiters.await(step.append().getFirst(), isNew, request.response());
+                pipeline.markAwaited();
             }
         }
     }
 
     /** Adopts a transaction that an earlier leader left open in the log. */
-    TransactionTable.Entry takeOver(OpenTransaction open) {
+    TransactionTable.Entry adopt(OpenTransaction open) {
         Origin origin = origin(open.id(), open.createdAt(), open.deadlineAt(context.now()));
-        return adopt(
-                protocols.of(open.id().protocol()).takeOver(open, origin),
+        return registerAdopted(
+                protocols.of(open.id().protocol()).adopt(open, origin),
                 open.phase().name());
     }
 
@@ -112,22 +112,22 @@ final class TransactionDriver {
      * is nothing to recover, the transaction is already in the table, or recovery cannot start now.
      */
     TransactionTable.@Nullable Entry recover(TransactionId id) {
-        boolean fits = !table.contains(id)
+        boolean admissible = !table.contains(id)
                 && table.size() < context.settings().limits().openTransactions();
-        Step step = fits ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;
-        return step == null ? null : adopt(step, "UNKNOWN");
+        Step step = admissible ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;
+        return step == null ? null : registerAdopted(step, "UNKNOWN");
     }
 
     private Origin origin(TransactionId id, long createdAt, long deadline) {
         return new Origin(id, table.term(), context.settings().intent(), createdAt, deadline, null, null);
     }
 
-    private TransactionTable.Entry adopt(Step step, String found) {
+    private TransactionTable.Entry registerAdopted(Step step, String loggedPhase) {
         TransactionId id = step.next().id();
         TransactionTable.Entry entry = table.addAdopted(step.next(), context.nanos());
-        entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, found);
+        entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, loggedPhase);
         advance(entry, step);
-        context.settings().observer().adopted(entry.show());
+        context.settings().observer().adopted(entry.toView());
         MDC.put("transaction", id.toString());
         LOG.info(
                 "Adopted transaction={} group={} birthTerm={} term={} phase={}",
@@ -135,36 +135,36 @@ final class TransactionDriver {
                 context.group(),
                 id.birthTerm(),
                 table.term(),
-                found);
+                loggedPhase);
         MDC.remove("transaction");
         return entry;
     }
 
     /** Executes a step, records it in the timeline and publishes the new events. */
     void advance(TransactionTable.Entry entry, Step step) {
-        TimelineRules.note(entry.timeline(), entry.role(), step, context.now());
-        follow(entry, step);
-        entry.tell(context.settings().live());
+        TimelineRecorder.recordStep(entry.timeline(), entry.role(), step, context.now());
+        applyStep(entry, step);
+        entry.publishEvents(context.settings().live());
     }
 
-    private void follow(TransactionTable.Entry entry, Step step) {
+    private void applyStep(TransactionTable.Entry entry, Step step) {
         Phase before = entry.role().phase();
         CoordinatorRole next = step.next();
-        entry.become(next);
+        entry.setRole(next);
         step.append().forEach(pipeline::add);
         step.send().forEach(message -> outbox.add(next, message));
-        protocols.of(next.id().protocol()).ask(next.id(), step.ask());
+        protocols.of(next.id().protocol()).sendRequests(next.id(), step.ask());
         if (next.phase() == Phase.DEPOSED) {
             deposed = true;
             return;
         }
-        table.setAlarm(entry, before, context.now());
+        table.updateTimer(entry, before, context.now());
         if (next.phase() == Phase.COMMITTED || next.phase() == Phase.ABORTED) {
-            entry.complete(context.now());
+            entry.markCompleted(context.now());
         }
         if (next.phase() != before) {
-            context.settings().observer().left(before, entry.lap(context.nanos()));
-            answers.reached(entry);
+            context.settings().observer().left(before, entry.restartPhaseTimer(context.nanos()));
+            waiters.completeReached(entry);
         }
         if (next.phase() != Phase.ADOPTING && !entry.deferred().isEmpty()) {
             List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
@@ -172,16 +172,16 @@ final class TransactionDriver {
             deferred.forEach(request -> accept(entry, request));
         }
         if (entry.role().settled() && table.contains(next.id())) {
-            leave(entry);
+            evict(entry);
         }
     }
 
-    private void leave(TransactionTable.Entry entry) {
-        answers.reached(entry);
-        answers.drop(entry);
+    private void evict(TransactionTable.Entry entry) {
+        waiters.completeReached(entry);
+        waiters.drop(entry);
         table.remove(entry);
         if (entry.role().outcome() != null) {
-            Transaction ended = entry.show();
+            Transaction ended = entry.toView();
             context.settings().observer().ended(ended);
             context.settings().archive().add(ended, entry.timeline()::read);
         }

@@ -35,25 +35,25 @@ final class TransactionTable implements LeaderTable {
 
     private final long term;
     private final Map<TransactionId, Entry> entries = new ConcurrentHashMap<>();
-    private final RecentlyEnded recentAborted;
-    private final RecentlyEnded recentCommitted;
-    private final NavigableSet<Alarm> alarms =
-            new TreeSet<>(Comparator.comparingLong(Alarm::at).thenComparing(Alarm::id));
-    private final Map<String, Set<TransactionId>> behind = new HashMap<>();
+    private final RecentTransactionCache recentAborted;
+    private final RecentTransactionCache recentCommitted;
+    private final NavigableSet<Timer> timers =
+            new TreeSet<>(Comparator.comparingLong(Timer::at).thenComparing(Timer::id));
+    private final Map<String, Set<TransactionId>> backlogByEndpoint = new HashMap<>();
     private volatile long issuedSequence = -1;
 
     /** A timer of a transaction. */
-    record Alarm(long at, TransactionId id) {}
+    record Timer(long at, TransactionId id) {}
 
     /** The leader's mutable state for one transaction. */
     static final class Entry {
         private final Transaction.Description description;
         private volatile CoordinatorRole role;
-        private volatile Map<String, Transaction.Contact> contacts = Map.of();
+        private volatile Map<String, Transaction.DeliveryStatus> deliveryStatuses = Map.of();
         private volatile long completedAt;
         private final List<Request.OfTransaction> deferred = new ArrayList<>(0);
-        private volatile @Nullable CompletableFuture<LeaderAnswer> begun;
-        private long alarmAt;
+        private volatile @Nullable CompletableFuture<LeaderAnswer> beginResponse;
+        private long timerAt;
         private volatile long phaseSince;
         private final CompactTimeline timeline = new CompactTimeline();
 
@@ -67,12 +67,12 @@ final class TransactionTable implements LeaderTable {
             return role;
         }
 
-        void become(CoordinatorRole next) {
+        void setRole(CoordinatorRole next) {
             role = next;
         }
 
-        Transaction show() {
-            return Transaction.of(role, description, contacts, completedAt);
+        Transaction toView() {
+            return Transaction.of(role, description, deliveryStatuses, completedAt);
         }
 
         /** Returns the events that this leader has recorded for the transaction. */
@@ -81,39 +81,41 @@ final class TransactionTable implements LeaderTable {
         }
 
         /** Publishes the events that have not been published yet, if there are subscribers. */
-        void tell(LiveEvents live) {
+        void publishEvents(LiveEvents live) {
             if (live.isHeard()) {
                 List<Timeline.Event> events = timeline.readNew();
                 if (!events.isEmpty()) {
-                    live.add(show(), events);
+                    live.add(toView(), events);
                 }
             }
         }
 
         /** Records the time at which nothing was left to send. Only the first call has an effect. */
-        void complete(long at) {
+        void markCompleted(long at) {
             if (completedAt == 0) {
                 completedAt = at;
             }
         }
 
         /** Counts a delivery attempt to a branch. A null error leaves the branch's last error unchanged. */
-        void contact(String branch, @Nullable String error) {
-            Map<String, Transaction.Contact> next = new HashMap<>(contacts);
-            Transaction.Contact last = next.getOrDefault(branch, Transaction.Contact.NONE);
-            next.put(branch, new Transaction.Contact(last.attempts() + 1, error == null ? last.lastError() : error));
-            contacts = next;
+        void recordAttempt(String branch, @Nullable String error) {
+            Map<String, Transaction.DeliveryStatus> next = new HashMap<>(deliveryStatuses);
+            Transaction.DeliveryStatus last = next.getOrDefault(branch, Transaction.DeliveryStatus.NONE);
+            next.put(
+                    branch,
+                    new Transaction.DeliveryStatus(last.attempts() + 1, error == null ? last.lastError() : error));
+            deliveryStatuses = next;
         }
 
         /** Sets a branch's last error without counting an attempt. Returns true if the error has changed. */
-        boolean warn(String branch, String error) {
-            Transaction.Contact last = contacts.getOrDefault(branch, Transaction.Contact.NONE);
+        boolean setLastError(String branch, String error) {
+            Transaction.DeliveryStatus last = deliveryStatuses.getOrDefault(branch, Transaction.DeliveryStatus.NONE);
             if (error.equals(last.lastError())) {
                 return false;
             }
-            Map<String, Transaction.Contact> next = new HashMap<>(contacts);
-            next.put(branch, new Transaction.Contact(last.attempts(), error));
-            contacts = next;
+            Map<String, Transaction.DeliveryStatus> next = new HashMap<>(deliveryStatuses);
+            next.put(branch, new Transaction.DeliveryStatus(last.attempts(), error));
+            deliveryStatuses = next;
             return true;
         }
 
@@ -125,7 +127,7 @@ final class TransactionTable implements LeaderTable {
         /** Defers a request, or completes it with {@code OVERLOADED} if too many are deferred already. */
         void defer(Request.OfTransaction request) {
             if (deferred.size() >= MAX_DEFERRED) {
-                request.answer().complete(LeaderAnswer.Plain.OVERLOADED);
+                request.response().complete(LeaderAnswer.Plain.OVERLOADED);
             } else {
                 deferred.add(request);
             }
@@ -133,26 +135,26 @@ final class TransactionTable implements LeaderTable {
 
         /** Returns the pending response of a begin with an idempotency key whose record is not applied yet, or null. */
         @Nullable
-        CompletableFuture<LeaderAnswer> begun() {
-            return begun;
+        CompletableFuture<LeaderAnswer> beginResponse() {
+            return beginResponse;
         }
 
         /** Sets or clears the pending begin response. While it is set, the transaction is hidden from readers. */
-        void tellWhenBegun(@Nullable CompletableFuture<LeaderAnswer> answer) {
-            begun = answer;
+        void setBeginResponse(@Nullable CompletableFuture<LeaderAnswer> response) {
+            beginResponse = response;
         }
 
         /** Completes the deferred requests and the pending begin response with {@code LEADER_CHANGED}. */
         void abandon() {
-            deferred.forEach(request -> request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
-            CompletableFuture<LeaderAnswer> waits = begun;
-            if (waits != null) {
-                waits.complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            deferred.forEach(request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+            CompletableFuture<LeaderAnswer> pendingBegin = beginResponse;
+            if (pendingBegin != null) {
+                pendingBegin.complete(LeaderAnswer.Plain.LEADER_CHANGED);
             }
         }
 
         /** Starts timing a new phase and returns the duration of the previous one in nanoseconds. */
-        long lap(long nanos) {
+        long restartPhaseTimer(long nanos) {
             long length = nanos - phaseSince;
             phaseSince = nanos;
             return length;
@@ -166,8 +168,8 @@ final class TransactionTable implements LeaderTable {
 
     TransactionTable(long term, RuntimeLimits limits) {
         this.term = term;
-        recentAborted = new RecentlyEnded(limits.recentAborted());
-        recentCommitted = new RecentlyEnded(limits.recentCommitted());
+        recentAborted = new RecentTransactionCache(limits.recentAborted());
+        recentCommitted = new RecentTransactionCache(limits.recentCommitted());
     }
 
     @Override
@@ -208,7 +210,7 @@ final class TransactionTable implements LeaderTable {
      * finished transactions.
      */
     @Nullable
-    Entry concernedBy(LogRecord.OfTransaction record) {
+    Entry findAffectedBy(LogRecord.OfTransaction record) {
 
         boolean heuristic =
                 record instanceof LogRecord.HeuristicReported || record instanceof LogRecord.HeuristicResolved;
@@ -236,16 +238,17 @@ final class TransactionTable implements LeaderTable {
     /**
      * Adds a transaction that this leader began. Its sequence number counts as issued only after it is in the table.
      *
-     * @param begun the response to complete when the record of a begin with an idempotency key is applied, or null
+     * @param beginResponse the response to complete when the record of a begin with an idempotency key is applied, or
+     *     null
      * @param nanos the start of the first phase
      */
     Entry addIssued(
             CoordinatorRole role,
             Transaction.Description description,
-            @Nullable CompletableFuture<LeaderAnswer> begun,
+            @Nullable CompletableFuture<LeaderAnswer> beginResponse,
             long nanos) {
         Entry entry = new Entry(role, description, nanos);
-        entry.tellWhenBegun(begun);
+        entry.setBeginResponse(beginResponse);
         entries.put(role.id(), entry);
         issuedSequence = role.id().sequence();
         return entry;
@@ -266,63 +269,65 @@ final class TransactionTable implements LeaderTable {
         } else if (outcome == Outcome.COMMITTED) {
             recentCommitted.add(entry);
         }
-        alarm(entry, 0);
+        scheduleTimer(entry, 0);
         entries.remove(entry.role().id());
     }
 
     /** Sets a transaction's timer, replacing any previous one. A time of 0 cancels the timer. */
-    void alarm(Entry entry, long at) {
-        if (entry.alarmAt == at) {
+    void scheduleTimer(Entry entry, long at) {
+        if (entry.timerAt == at) {
             return;
         }
-        alarms.remove(new Alarm(entry.alarmAt, entry.role().id()));
-        entry.alarmAt = at;
+        timers.remove(new Timer(entry.timerAt, entry.role().id()));
+        entry.timerAt = at;
         if (at != 0) {
-            alarms.add(new Alarm(at, entry.role().id()));
+            timers.add(new Timer(at, entry.role().id()));
         }
     }
 
     /** Sets the timer that the transaction's role requests. A running timer is kept if the phase is unchanged. */
-    void setAlarm(Entry entry, Phase before, long now) {
+    void updateTimer(Entry entry, Phase before, long now) {
         // An adopted transaction starts in its current phase and has no timer yet.
-        boolean keeps = before == entry.role().phase() && entry.alarmAt != 0;
+        boolean keepTimer = before == entry.role().phase() && entry.timerAt != 0;
         long at = switch (entry.role().timer()) {
             case DEADLINE -> entry.role().origin().deadline();
-            case ABORT_NOTICE -> keeps ? entry.alarmAt : now + ABORT_NOTICE_MILLIS;
-            case PRE_COMMIT_NOTICE -> keeps ? entry.alarmAt : now + PRE_COMMIT_NOTICE_MILLIS;
+            case ABORT_NOTICE -> keepTimer ? entry.timerAt : now + ABORT_NOTICE_MILLIS;
+            case PRE_COMMIT_NOTICE -> keepTimer ? entry.timerAt : now + PRE_COMMIT_NOTICE_MILLIS;
             case NONE -> 0;
         };
-        alarm(entry, at);
+        scheduleTimer(entry, at);
     }
 
     /** Removes the earliest expired timer and returns its transaction, or returns null if there is none. */
     @Nullable
-    Entry due(long now) {
-        if (nextAlarm() > now) {
+    Entry pollExpiredTimer(long now) {
+        if (nextTimerAt() > now) {
             return null;
         }
-        Entry entry = entries.get(alarms.first().id());
+        Entry entry = entries.get(timers.first().id());
         if (entry == null) {
-            alarms.pollFirst();
+            timers.pollFirst();
         } else {
-            alarm(entry, 0);
+            scheduleTimer(entry, 0);
         }
         return entry;
     }
 
     /** Returns the time of the earliest timer, or {@link Long#MAX_VALUE} if there is none. */
-    long nextAlarm() {
-        return alarms.isEmpty() ? Long.MAX_VALUE : alarms.first().at();
+    long nextTimerAt() {
+        return timers.isEmpty() ? Long.MAX_VALUE : timers.first().at();
     }
 
-    /** Adds a transaction to the backlog of an endpoint whose lane had no capacity for its message. */
-    void behind(String endpoint, TransactionId id) {
-        behind.computeIfAbsent(endpoint, any -> new LinkedHashSet<>()).add(id);
+    /** Adds a transaction to the backlog of an endpoint whose queue had no capacity for its message. */
+    void addToBacklog(String endpoint, TransactionId id) {
+        backlogByEndpoint
+                .computeIfAbsent(endpoint, any -> new LinkedHashSet<>())
+                .add(id);
     }
 
     /** Removes and returns up to {@code limit} transactions from an endpoint's backlog. */
-    List<Entry> takeBehind(String endpoint, int limit) {
-        Set<TransactionId> ids = behind.getOrDefault(endpoint, Set.of());
+    List<Entry> takeBacklog(String endpoint, int limit) {
+        Set<TransactionId> ids = backlogByEndpoint.getOrDefault(endpoint, Set.of());
         List<Entry> taken = new ArrayList<>();
         var next = ids.iterator();
         while (next.hasNext() && taken.size() < limit) {
@@ -333,7 +338,7 @@ final class TransactionTable implements LeaderTable {
             }
         }
         if (ids.isEmpty()) {
-            behind.remove(endpoint);
+            backlogByEndpoint.remove(endpoint);
         }
         return taken;
     }

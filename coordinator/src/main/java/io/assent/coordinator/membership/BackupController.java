@@ -66,31 +66,34 @@ final class BackupController {
             @PathVariable String group,
             @RequestParam(defaultValue = LINEARIZABLE) String consistency,
             HttpServletRequest request) {
-        ClusterLayout.Group placed = layout.namedGroup(group);
-        Log log = logs.of(placed.id()).orElseThrow(() -> notHere(placed));
+        ClusterLayout.Group groupLayout = layout.namedGroup(group);
+        Log log = logs.of(groupLayout.id()).orElseThrow(() -> notHosted(groupLayout));
         if (consistency.equals(LOCAL)) {
-            return copy(log, log.appliedIndex(), request);
+            return createBackup(log, log.appliedIndex(), request);
         } else if (!consistency.equals(LINEARIZABLE)) {
             throw RefusedRequestException.ofField("consistency", "must be " + LINEARIZABLE + " or " + LOCAL);
         }
         IncomingRequest incoming = IncomingRequest.of(request);
-        ResponseEntity<?> reached = routing.atLeader(
-                placed.id(), incoming, Duration.ZERO, led -> everythingTold(led).map(BackupController::upTo));
-        String index = reached.getHeaders().getFirst(Headers.INDEX);
-        return incoming.forwarded() || !reached.getStatusCode().is2xxSuccessful() || index == null
-                ? reached
-                : copy(log, Long.parseLong(index), request);
+        ResponseEntity<?> leaderResponse = routing.atLeader(
+                groupLayout.id(),
+                incoming,
+                Duration.ZERO,
+                leader -> awaitReportedOutcomes(leader).map(BackupController::indexResponse));
+        String index = leaderResponse.getHeaders().getFirst(Headers.INDEX);
+        return incoming.forwarded() || !leaderResponse.getStatusCode().is2xxSuccessful() || index == null
+                ? leaderResponse
+                : createBackup(log, Long.parseLong(index), request);
     }
 
-    private static RefusedRequestException notHere(ClusterLayout.Group placed) {
-        List<String> holders = placed.replicas().stream()
+    private static RefusedRequestException notHosted(ClusterLayout.Group groupLayout) {
+        List<String> hostUrls = groupLayout.replicas().stream()
                 .map(node -> String.valueOf(node.url()))
                 .toList();
         return RefusedRequestException.ofField(
-                "group", "has no replica on this node; send the request to one of " + holders);
+                "group", "has no replica on this node; send the request to one of " + hostUrls);
     }
 
-    private static ResponseEntity<?> upTo(long index) {
+    private static ResponseEntity<?> indexResponse(long index) {
         return ResponseEntity.ok().header(Headers.INDEX, Long.toString(index)).build();
     }
 
@@ -98,25 +101,28 @@ final class BackupController {
      * Returns an index up to which the log contains every outcome reported before this call. Returns empty if this node
      * is no longer the leader or the wait times out.
      */
-    private Optional<Long> everythingTold(Group led) {
+    private Optional<Long> awaitReportedOutcomes(Group leader) {
         // Under PAXOS_COMMIT, an outcome is reported once the acceptors have chosen it, before it is in the log.
-        List<TransactionId> ahead =
-                led.open().map(Listed::id).filter(id -> isAhead(led, id)).toList();
-        boolean learned = wait.holds(() -> ahead.stream().noneMatch(id -> isAhead(led, id)));
-        LeaderAnswer reached = LeaderAnswer.await(led.barrier(), wait.longest()).orElse(null);
-        return learned && reached instanceof LeaderAnswer.Barrier barrier
+        List<TransactionId> ahead = leader.open()
+                .map(Listed::id)
+                .filter(id -> isAheadOfLog(leader, id))
+                .toList();
+        boolean learned = wait.holds(() -> ahead.stream().noneMatch(id -> isAheadOfLog(leader, id)));
+        LeaderAnswer leaderResponse =
+                LeaderAnswer.await(leader.barrier(), wait.longest()).orElse(null);
+        return learned && leaderResponse instanceof LeaderAnswer.Barrier barrier
                 ? Optional.of(barrier.index())
                 : Optional.empty();
     }
 
-    private static boolean isAhead(Group led, TransactionId id) {
-        OutcomeReader.Status told = led.outcome(id).status();
+    private static boolean isAheadOfLog(Group leader, TransactionId id) {
+        OutcomeReader.Status status = leader.outcome(id).status();
         return id.protocol().asksAcceptors()
-                && (told == OutcomeReader.Status.COMMITTED || told == OutcomeReader.Status.ABORTED)
-                && led.state().read(id) instanceof TransactionStatus.Absent;
+                && (status == OutcomeReader.Status.COMMITTED || status == OutcomeReader.Status.ABORTED)
+                && leader.state().read(id) instanceof TransactionStatus.Absent;
     }
 
-    private ResponseEntity<?> copy(Log log, long index, HttpServletRequest request) {
+    private ResponseEntity<?> createBackup(Log log, long index, HttpServletRequest request) {
         int group = log.state().group();
         if (!wait.holds(() -> log.appliedIndex() >= index)) {
             throw RefusedRequestException.of(

@@ -38,15 +38,15 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Joining {
 
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     /** The timeout for each step, long enough for a large snapshot. The node then exits, and resumes when restarted. */
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final String WAIT_AND_START =
+    private static final String RETRY_ACTION =
             "Check GET /v1/cluster on another node. The group needs a leader, which requires a majority of its replicas without this one. Then restart this node to resume joining.";
 
-    private static final String JOIN =
+    private static final String REJOIN_ACTION =
             "If a volume is not mounted, mount it. If the data is lost, set assent.cluster.join to the URL of another node and restart this node. It then joins as a new replica.";
 
     private final ClusterLayout layout;
@@ -69,16 +69,17 @@ public final class Joining {
      * @throws StartupRefusedException if another node knows that one of this node's replicas has had data
      */
     public void refuseWhatIsLost() {
-        List<CompletableFuture<Map<Integer, List<String>>>> asked =
-                others().stream().map(client::holders).toList();
+        List<CompletableFuture<Map<Integer, List<String>>>> futures =
+                otherNodeUrls().stream().map(client::holders).toList();
         for (Log log : logs.hosted()) {
             int group = log.state().group();
-            if (asked.stream()
-                    .anyMatch(told -> told.join().getOrDefault(group, List.of()).contains(log.replica()))) {
+            if (futures.stream()
+                    .anyMatch(future ->
+                            future.join().getOrDefault(group, List.of()).contains(log.replica()))) {
                 throw new StartupRefusedException(
                         "The other nodes report that replica " + log.replica() + " previously had data of group "
                                 + group + ", but this node has none.",
-                        JOIN);
+                        REJOIN_ACTION);
             }
         }
     }
@@ -90,10 +91,10 @@ public final class Joining {
      * @throws StartupRefusedException if another node reports that it hosts groups
      */
     public void refuseBesideOthers() {
-        Map<String, CompletableFuture<Map<Integer, List<String>>>> asked = new TreeMap<>();
-        others().forEach(url -> asked.put(url, client.holders(url)));
-        asked.forEach((url, answer) -> {
-            if (!answer.join().isEmpty()) {
+        Map<String, CompletableFuture<Map<Integer, List<String>>>> futures = new TreeMap<>();
+        otherNodeUrls().forEach(url -> futures.put(url, client.holders(url)));
+        futures.forEach((url, response) -> {
+            if (!response.join().isEmpty()) {
                 throw new StartupRefusedException(
                         "Cannot restore the groups from a backup while another node is running: " + url + ".",
                         "If that node still has its data, remove assent.cluster.restore and set assent.cluster.join="
@@ -110,7 +111,7 @@ public final class Joining {
     public void leave() {
         LOG.info(
                 "This node has no data and is joining its groups as a new replica. Removing its previous replica first");
-        logs.hosted().forEach(log -> settle(log, null));
+        logs.hosted().forEach(log -> changeMembership(log, null));
     }
 
     /**
@@ -119,27 +120,27 @@ public final class Joining {
      * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void enter(Collection<Log> outside) {
-        outside.forEach(log -> settle(log, log.replica()));
+        outside.forEach(log -> changeMembership(log, log.replica()));
     }
 
-    private void settle(Log log, @Nullable String replica) {
+    private void changeMembership(Log log, @Nullable String replica) {
         MembersRequest request = new MembersRequest(log.state().group(), replica);
-        RetryTemplate attempts = new RetryTemplate(RetryPolicy.builder()
+        RetryTemplate retryTemplate = new RetryTemplate(RetryPolicy.builder()
                 .maxRetries(Long.MAX_VALUE)
-                .timeout(PATIENCE)
-                .delay(PAUSE)
+                .timeout(STEP_TIMEOUT)
+                .delay(RETRY_DELAY)
                 .build());
         try {
-            MembersForm settled = attempts.execute(request::send);
+            MembersForm result = retryTemplate.execute(request::send);
             LOG.info(
                     "Membership confirmed: group={} replicas={}",
                     request.group,
-                    settled == null ? List.of() : settled.members());
+                    result == null ? List.of() : result.members());
         } catch (RetryException e) {
             throw new StartupRefusedException(
                     "This node could not " + (replica == null ? "remove its previous replica from" : "join") + " group "
-                            + request.group + ": " + request.obstacle + ".",
-                    WAIT_AND_START,
+                            + request.group + ": " + request.blocker + ".",
+                    RETRY_ACTION,
                     e);
         }
     }
@@ -147,47 +148,47 @@ public final class Joining {
     /** A membership change request. Each attempt is sent to the next of the other nodes. */
     private final class MembersRequest {
         private final int group;
-        private final byte[] question;
+        private final byte[] body;
         private Iterator<String> urls = List.<String>of().iterator();
-        private String obstacle = "no request has been sent";
+        private String blocker = "no request has been sent";
 
         MembersRequest(int group, @Nullable String replica) {
             this.group = group;
-            this.question =
+            this.body =
                     json.writeValueAsBytes(new ReplicaForm(group, layout.self().id(), replica));
         }
 
         MembersForm send() throws IOException {
             if (!urls.hasNext()) {
-                urls = others().iterator();
+                urls = otherNodeUrls().iterator();
             }
             String url = urls.next();
             try {
-                MembersForm answer = json.readValue(
-                        client.post(url, MembersController.PATH, question).join(), MembersForm.class);
-                if (answer.obstacle() == null) {
-                    return answer;
+                MembersForm response = json.readValue(
+                        client.post(url, MembersController.PATH, body).join(), MembersForm.class);
+                if (response.obstacle() == null) {
+                    return response;
                 }
-                hinder(answer.obstacle());
+                recordBlocker(response.obstacle());
             } catch (CompletionException e) {
-                hinder(url + " did not respond successfully: "
+                recordBlocker(url + " did not respond successfully: "
                         + Optional.ofNullable(e.getCause()).orElse(e));
             }
-            throw new IOException(obstacle);
+            throw new IOException(blocker);
         }
 
-        private void hinder(String present) {
-            if (!present.equals(obstacle)) {
-                obstacle = present;
-                LOG.info("Waiting for a membership change: group={} reason={}", group, obstacle);
+        private void recordBlocker(String current) {
+            if (!current.equals(blocker)) {
+                blocker = current;
+                LOG.info("Waiting for a membership change: group={} reason={}", group, blocker);
             }
         }
     }
 
     /** Returns the URLs of the other nodes, starting with the one in {@code assent.cluster.join}. */
-    private List<String> others() {
-        Stream<String> named = Optional.ofNullable(layout.joinedThrough()).stream();
-        return Stream.concat(named, layout.others(layout.nodes()).stream())
+    private List<String> otherNodeUrls() {
+        Stream<String> joinUrl = Optional.ofNullable(layout.joinedThrough()).stream();
+        return Stream.concat(joinUrl, layout.others(layout.nodes()).stream())
                 .distinct()
                 .toList();
     }

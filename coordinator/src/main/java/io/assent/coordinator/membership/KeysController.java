@@ -18,7 +18,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class KeysController {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(1);
 
     private final ClusterLayout layout;
     private final OtherNodes others;
@@ -32,10 +32,10 @@ final class KeysController {
 
     @GetMapping("/v1/keys")
     KeysView keys(HttpServletRequest request) {
-        var told = others.ask(IncomingRequest.of(request), KeysView.class, PATIENCE);
+        var responses = others.ask(IncomingRequest.of(request), KeysView.class, NODE_TIMEOUT);
         List<KeysView.Key> keys = new ArrayList<>();
         keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey(), true));
-        told.answers().values().forEach(view -> keys.addAll(view.keys()));
-        return new KeysView(keys, told.missing());
+        responses.answers().values().forEach(view -> keys.addAll(view.keys()));
+        return new KeysView(keys, responses.missing());
     }
 }

@@ -61,12 +61,12 @@ final class MembersController {
     @Hidden // Used only between nodes.
     @PostMapping(PATH)
     ResponseEntity<?> settle(@RequestBody(required = false) @Nullable ReplicaForm body, HttpServletRequest request) {
-        ReplicaForm wanted = body == null ? new ReplicaForm(null, null, null) : body;
-        return atLeader(String.valueOf(wanted.group()), wanted.node(), request, (log, node) -> {
+        ReplicaForm form = body == null ? new ReplicaForm(null, null, null) : body;
+        return atLeader(String.valueOf(form.group()), form.node(), request, (log, node) -> {
             Log.Members members =
-                    log.settle(node, wanted.replica()).toCompletableFuture().join();
+                    log.settle(node, form.replica()).toCompletableFuture().join();
             return ResponseEntity.ok(
-                    new MembersForm(wanted.group(), List.copyOf(members.replicas()), members.obstacle()));
+                    new MembersForm(form.group(), List.copyOf(members.replicas()), members.obstacle()));
         });
     }
 
@@ -81,7 +81,7 @@ final class MembersController {
             int number = log.state().group();
             AUDIT.info("An operator transfers leadership: group={} node={} caller=\"{}\"", number, node, caller);
             log.handOver(replica -> log.status().replicas().stream()
-                    .anyMatch(known -> known.node().equals(node) && replica.equals(known.id())));
+                    .anyMatch(candidate -> candidate.node().equals(node) && replica.equals(candidate.id())));
             return ResponseEntity.accepted().build();
         });
     }
@@ -92,12 +92,12 @@ final class MembersController {
             @Nullable String node,
             HttpServletRequest request,
             BiFunction<Log, String, ResponseEntity<?>> change) {
-        ClusterLayout.Group placed = layout.namedGroup(group);
+        ClusterLayout.Group groupLayout = layout.namedGroup(group);
         if (node == null
-                || placed.replicas().stream().noneMatch(holder -> holder.id().equals(node))) {
+                || groupLayout.replicas().stream().noneMatch(host -> host.id().equals(node))) {
             throw RefusedRequestException.ofField("node", "must be a node that hosts the group");
         }
-        LeaderRouting.Here here = led -> logs.of(placed.id()).map(log -> change.apply(log, node));
-        return routing.atLeader(placed.id(), IncomingRequest.of(request), Duration.ZERO, here);
+        LeaderRouting.Here action = leader -> logs.of(groupLayout.id()).map(log -> change.apply(log, node));
+        return routing.atLeader(groupLayout.id(), IncomingRequest.of(request), Duration.ZERO, action);
     }
 }

@@ -23,87 +23,92 @@ import org.jspecify.annotations.Nullable;
 final class AcceptorCalls {
 
     /** How long the leader waits for a vote to reach an acceptor directly before relaying it. */
-    private static final long PATIENCE_MILLIS = 100;
+    private static final long RELAY_DELAY_MILLIS = 100;
 
-    private static final long SHORTEST_PAUSE_MILLIS = 50;
-    private static final long LONGEST_PAUSE_MILLIS = 2_000;
+    private static final long MIN_BACKOFF_MILLIS = 50;
+    private static final long MAX_BACKOFF_MILLIS = 2_000;
 
     private final LeaderAccess leader;
     private final AcceptorRegistry registry;
-    private final Answered answered;
+    private final ReplyHandler replyHandler;
 
     /** The retry count of each outstanding call. */
-    private final Map<Asked, Integer> repeated = new HashMap<>();
+    private final Map<PendingCall, Integer> retryCounts = new HashMap<>();
 
-    private final PriorityQueue<Due> due = new PriorityQueue<>(Comparator.comparingLong(Due::at));
+    private final PriorityQueue<ScheduledCall> scheduled =
+            new PriorityQueue<>(Comparator.comparingLong(ScheduledCall::at));
 
-    private record Asked(TransactionId by, AcceptorCall call) {}
+    private record PendingCall(TransactionId transaction, AcceptorCall call) {}
 
-    private record Due(long at, Asked asked) {}
+    private record ScheduledCall(long at, PendingCall pendingCall) {}
 
     /** Passes an acceptor's reply to the transaction's role. */
-    interface Answered {
-        void answered(TransactionId id, AcceptorCall call, AcceptorReply reply);
+    interface ReplyHandler {
+        void onReply(TransactionId id, AcceptorCall call, AcceptorReply reply);
     }
 
-    AcceptorCalls(LeaderAccess leader, AcceptorRegistry registry, Answered answered) {
+    AcceptorCalls(LeaderAccess leader, AcceptorRegistry registry, ReplyHandler replyHandler) {
         this.leader = leader;
         this.registry = registry;
-        this.answered = answered;
+        this.replyHandler = replyHandler;
     }
 
     /** Starts the calls that a step requests, skipping any that are already outstanding. */
-    void ask(TransactionId id, List<ReplicaRequest> fresh) {
-        for (ReplicaRequest one : fresh) {
-            if (one instanceof AcceptorCall call && repeated.putIfAbsent(new Asked(id, call), 0) == null) {
+    void start(TransactionId id, List<ReplicaRequest> requests) {
+        for (ReplicaRequest request : requests) {
+            if (request instanceof AcceptorCall call && retryCounts.putIfAbsent(new PendingCall(id, call), 0) == null) {
                 if (call.patient()) {
-                    due.add(new Due(leader.now() + PATIENCE_MILLIS, new Asked(id, call)));
+                    scheduled.add(new ScheduledCall(leader.now() + RELAY_DELAY_MILLIS, new PendingCall(id, call)));
                 } else {
-                    send(new Asked(id, call));
+                    send(new PendingCall(id, call));
                 }
             }
         }
     }
 
-    private void send(Asked asked) {
-        AcceptorList acceptors = registry.of(asked.by());
-        int index = acceptors == null ? -1 : acceptors.indexOf(asked.call().to());
+    private void send(PendingCall pendingCall) {
+        AcceptorList acceptors = registry.of(pendingCall.transaction());
+        int index =
+                acceptors == null ? -1 : acceptors.indexOf(pendingCall.call().to());
         if (acceptors == null || index < 0) {
-            repeated.remove(asked);
+            retryCounts.remove(pendingCall);
         } else {
-            registry.ask(acceptors.acceptors().get(index), asked.call().request(), reply -> heard(asked, reply));
+            registry.ask(
+                    acceptors.acceptors().get(index),
+                    pendingCall.call().request(),
+                    reply -> handleReply(pendingCall, reply));
         }
     }
 
-    private void heard(Asked asked, @Nullable AcceptorReply reply) {
+    private void handleReply(PendingCall pendingCall, @Nullable AcceptorReply reply) {
         if (reply != null) {
-            answered.answered(asked.by(), asked.call(), reply);
+            replyHandler.onReply(pendingCall.transaction(), pendingCall.call(), reply);
         }
-        if (isAsked(asked)) {
-            int before = repeated.merge(asked, 1, Integer::sum) - 1;
-            long pause = Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS << Math.min(before, 10));
-            due.add(new Due(leader.now() + pause, asked));
+        if (isStillNeeded(pendingCall)) {
+            int retries = retryCounts.merge(pendingCall, 1, Integer::sum) - 1;
+            long backoff = Math.min(MAX_BACKOFF_MILLIS, MIN_BACKOFF_MILLIS << Math.min(retries, 10));
+            scheduled.add(new ScheduledCall(leader.now() + backoff, pendingCall));
         }
     }
 
     /** Returns whether the role still needs the call, and stops tracking the call if it does not. */
-    private boolean isAsked(Asked asked) {
-        CoordinatorRole role = leader.role(asked.by());
-        boolean still = role != null && role.asked().contains(asked.call());
-        if (!still) {
-            repeated.remove(asked);
+    private boolean isStillNeeded(PendingCall pendingCall) {
+        CoordinatorRole role = leader.role(pendingCall.transaction());
+        boolean needed = role != null && role.asked().contains(pendingCall.call());
+        if (!needed) {
+            retryCounts.remove(pendingCall);
         }
-        return still;
+        return needed;
     }
 
     /** Sends the calls that are due and returns the time at which the next one is due. */
-    long work(long now) {
-        while (!due.isEmpty() && due.peek().at() <= now) {
-            Asked next = due.remove().asked();
-            if (isAsked(next)) {
+    long sendDue(long now) {
+        while (!scheduled.isEmpty() && scheduled.peek().at() <= now) {
+            PendingCall next = scheduled.remove().pendingCall();
+            if (isStillNeeded(next)) {
                 send(next);
             }
         }
-        return due.isEmpty() ? Long.MAX_VALUE : due.peek().at();
+        return scheduled.isEmpty() ? Long.MAX_VALUE : scheduled.peek().at();
     }
 }

@@ -34,18 +34,18 @@ import org.slf4j.LoggerFactory;
 final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorRegistry.class);
-    private static final int MOST_WAITING = 1_024;
-    private static final long NAME_AGAIN_MILLIS = 5_000;
+    private static final int MAX_WAITING = 1_024;
+    private static final long DISCOVERY_RETRY_MILLIS = 5_000;
 
     private final LeaderAccess leader;
     private final Acceptors acceptors;
-    private final List<Waiting> waiting = new ArrayList<>();
-    private long namingSince;
+    private final List<WaitingRequest> waiting = new ArrayList<>();
+    private long discoveryStartedAt;
 
     /** The last list that was needed but does not include this node's acceptor, or null. */
-    private @Nullable AcceptorList foreign;
+    private @Nullable AcceptorList listExcludingSelf;
 
-    private record Waiting(Runnable again, CompletableFuture<LeaderAnswer> answer) {}
+    private record WaitingRequest(Runnable retry, CompletableFuture<LeaderAnswer> response) {}
 
     AcceptorRegistry(LeaderAccess leader, Acceptors acceptors) {
         this.leader = leader;
@@ -62,7 +62,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         return lists().of(id.birthTerm());
     }
 
-    private @Nullable AcceptorList ofThisTerm() {
+    private @Nullable AcceptorList currentList() {
         return lists().of(leader.table().term());
     }
 
@@ -75,20 +75,20 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         AcceptorId self = acceptors.self();
         int index = self == null ? -1 : list.indexOf(self);
         if (self != null && index < 0) {
-            foreign = list;
+            listExcludingSelf = list;
         }
         return index < 0 ? null : list.acceptors().get(index);
     }
 
     /** Sends a request once. The callback runs on the event loop with the reply, or with null on failure. */
     @Override
-    public void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> answer) {
-        hear(acceptors.ask(to, request), answer);
+    public void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> response) {
+        onEventLoop(acceptors.ask(to, request), response);
     }
 
-    private <T> void hear(CompletableFuture<T> future, Consumer<@Nullable T> answer) {
+    private <T> void onEventLoop(CompletableFuture<T> future, Consumer<@Nullable T> response) {
         var unused = future.whenComplete(
-                (found, error) -> leader.execute(() -> answer.accept(error == null ? found : null)));
+                (result, error) -> leader.execute(() -> response.accept(error == null ? result : null)));
     }
 
     // The acceptors of the current term
@@ -97,64 +97,64 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
      * Returns whether transactions can begin. If the term has no acceptor list yet, queues the request and starts
      * discovery. Rejects the request if the queue is full or this node's acceptor is unusable.
      */
-    boolean isReady(Runnable again, CompletableFuture<LeaderAnswer> answer) {
-        AcceptorList list = ofThisTerm();
+    boolean isReady(Runnable retry, CompletableFuture<LeaderAnswer> response) {
+        AcceptorList list = currentList();
         if (list != null && own(list) != null) {
             return true;
         }
         if (list != null) {
             // The local storage is not open, or is not the one that the group has recorded.
-            answer.complete(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
-        } else if (waiting.size() >= MOST_WAITING) {
-            answer.complete(LeaderAnswer.Plain.OVERLOADED);
+            response.complete(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+        } else if (waiting.size() >= MAX_WAITING) {
+            response.complete(LeaderAnswer.Plain.OVERLOADED);
         } else {
-            waiting.add(new Waiting(again, answer));
-            name();
+            waiting.add(new WaitingRequest(retry, response));
+            startDiscovery();
         }
         return false;
     }
 
     /** Completes all requests that are waiting for the acceptor list with the given response. */
-    void tellWaiting(LeaderAnswer why) {
-        takeWaiting().forEach(each -> each.answer().complete(why));
+    void completeWaiting(LeaderAnswer response) {
+        takeWaiting().forEach(each -> each.response().complete(response));
     }
 
-    private List<Waiting> takeWaiting() {
-        List<Waiting> all = List.copyOf(waiting);
+    private List<WaitingRequest> takeWaiting() {
+        List<WaitingRequest> all = List.copyOf(waiting);
         waiting.clear();
         return all;
     }
 
     /** Resumes the waiting requests once the acceptor list of this term has been applied. */
-    void work() {
-        if (!waiting.isEmpty() && ofThisTerm() != null) {
-            takeWaiting().forEach(each -> each.again().run());
+    void resumeWaiting() {
+        if (!waiting.isEmpty() && currentList() != null) {
+            takeWaiting().forEach(each -> each.retry().run());
         }
     }
 
-    private void name() {
-        if (leader.now() - namingSince >= NAME_AGAIN_MILLIS) {
-            namingSince = leader.now();
-            discover(this::named);
+    private void startDiscovery() {
+        if (leader.now() - discoveryStartedAt >= DISCOVERY_RETRY_MILLIS) {
+            discoveryStartedAt = leader.now();
+            discover(this::handleDiscovered);
         }
     }
 
-    private void discover(Consumer<Optional<AcceptorList>> told) {
-        hear(acceptors.discover(), found -> told.accept(found == null ? Optional.empty() : found));
+    private void discover(Consumer<Optional<AcceptorList>> callback) {
+        onEventLoop(acceptors.discover(), result -> callback.accept(result == null ? Optional.empty() : result));
     }
 
-    private void named(Optional<AcceptorList> found) {
-        AcceptorList before =
+    private void handleDiscovered(Optional<AcceptorList> result) {
+        AcceptorList previous =
                 lists().all().isEmpty() ? null : lists().all().lastEntry().getValue();
-        Optional<AcceptorList> list = before == null
-                ? found
-                : found.map(present -> asBefore(before, present))
-                        .or(() -> Optional.of(before).filter(this::isOfAll));
+        Optional<AcceptorList> list = previous == null
+                ? result
+                : result.map(discovered -> retainKnownIds(previous, discovered))
+                        .or(() -> Optional.of(previous).filter(this::coversAllReplicas));
         if (list.isPresent()) {
             leader.append(new LogRecord.Acceptors(list.get()));
         } else {
-            namingSince = 0;
-            tellWaiting(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+            discoveryStartedAt = 0;
+            completeWaiting(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
         }
     }
 
@@ -162,10 +162,10 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
      * Returns the discovered list, keeping the previous acceptor id of each replica that had one. A replica with a
      * different storage has lost its promises and must not count (Q1).
      */
-    private static AcceptorList asBefore(AcceptorList before, AcceptorList present) {
+    private static AcceptorList retainKnownIds(AcceptorList previous, AcceptorList discovered) {
         Map<String, AcceptorId> known = new HashMap<>();
-        before.acceptors().forEach(entry -> known.put(entry.id().replica(), entry.id()));
-        return new AcceptorList(present.acceptors().stream()
+        previous.acceptors().forEach(entry -> known.put(entry.id().replica(), entry.id()));
+        return new AcceptorList(discovered.acceptors().stream()
                 .map(entry -> {
                     AcceptorId id = known.getOrDefault(entry.id().replica(), entry.id());
                     if (!id.equals(entry.id())) {
@@ -186,7 +186,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private boolean isOfAll(AcceptorList list) {
+    private boolean coversAllReplicas(AcceptorList list) {
         return replicasOf(list)
                 .equals(leader.log().status().replicas().stream()
                         .flatMap(replica -> Optional.ofNullable(replica.id()).stream())
@@ -199,30 +199,31 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
      * Performs the periodic check: records the acceptors if this term has none, and transfers leadership if a different
      * list or leader is needed.
      */
-    void renew() {
-        AcceptorList list = ofThisTerm();
+    void refresh() {
+        AcceptorList list = currentList();
         if (list == null) {
-            name();
-        } else if (!isOfAll(list)) {
+            startDiscovery();
+        } else if (!coversAllReplicas(list)) {
             // A term's acceptors are fixed (Q2). With one of them permanently lost, another failure could block it.
-            discover(found -> found.filter(present -> !present.equals(list)).ifPresent(present -> {
-                LOG.info(
-                        "Transferring leadership so that the next term uses the acceptors {} instead of {}",
-                        present,
-                        list);
-                leader.log().handOver(any -> true);
-            }));
+            discover(result -> result.filter(discovered -> !discovered.equals(list))
+                    .ifPresent(discovered -> {
+                        LOG.info(
+                                "Transferring leadership so that the next term uses the acceptors {} instead of {}",
+                                discovered,
+                                list);
+                        leader.log().handOver(any -> true);
+                    }));
         }
-        standAside();
+        transferToListedAcceptor();
     }
 
     /**
      * Transfers leadership to a member of an acceptor list that was needed but excludes this node. A replacement
      * replica is not an acceptor of earlier terms (Q2), so it can neither recover nor seal their transactions.
      */
-    private void standAside() {
-        AcceptorList list = foreign;
-        foreign = null;
+    private void transferToListedAcceptor() {
+        AcceptorList list = listExcludingSelf;
+        listExcludingSelf = null;
         if (list != null) {
             Set<String> listed = replicasOf(list);
             LOG.info(

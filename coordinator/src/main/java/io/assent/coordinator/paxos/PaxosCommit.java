@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PaxosCommit implements CommitProtocol {
 
-    private static final int PAGE = 1_000;
-    private static final long SEARCH_AGAIN_MILLIS = 10_000;
-    private static final long SEAL_PATIENCE_MILLIS = 10_000;
+    private static final int PAGE_SIZE = 1_000;
+    private static final long SEARCH_INTERVAL_MILLIS = 10_000;
+    private static final long SEAL_TIMEOUT_MILLIS = 10_000;
 
     /** A placeholder for the acceptors from before a restore. Their storage is lost and they are never contacted. */
-    private static final AcceptorList NOBODY =
+    private static final AcceptorList LOST_ACCEPTORS =
             new AcceptorList(List.of(new AcceptorList.Entry(new AcceptorId("lost", 1), "")));
 
     private final LeaderAccess leader;
@@ -46,36 +46,36 @@ public final class PaxosCommit implements CommitProtocol {
     private final AcceptorRegistry registry;
     private final AcceptorCalls calls;
     private final ForgetFence fence;
-    private long nextSearch;
+    private long nextSearchAt;
 
     /** Creates the protocol for a new term and registers it as the only listener for votes. */
     public PaxosCommit(LeaderAccess leader, Acceptors acceptors) {
         this.leader = leader;
         this.acceptors = acceptors;
         registry = new AcceptorRegistry(leader, acceptors);
-        calls = new AcceptorCalls(leader, registry, this::answered);
+        calls = new AcceptorCalls(leader, registry, this::handleReply);
         fence = new ForgetFence(
-                leader.table(), () -> leader.log().state(), registry, this::recoverUnderSeal, SEAL_PATIENCE_MILLIS);
-        nextSearch = leader.now();
-        acceptors.listen((by, votes) -> leader.execute(() -> reported(by, votes)));
+                leader.table(), () -> leader.log().state(), registry, this::recoverUnderSeal, SEAL_TIMEOUT_MILLIS);
+        nextSearchAt = leader.now();
+        acceptors.listen((acceptorId, votes) -> leader.execute(() -> handleReportedVotes(acceptorId, votes)));
     }
 
     @Override
     public void retire() {
-        acceptors.listen((by, votes) -> {});
-        registry.tellWaiting(LeaderAnswer.Plain.LEADER_CHANGED);
+        acceptors.listen((acceptorId, votes) -> {});
+        registry.completeWaiting(LeaderAnswer.Plain.LEADER_CHANGED);
     }
 
     // Creating roles
 
     @Override
-    public boolean isReady(Runnable again, CompletableFuture<LeaderAnswer> answer) {
-        return registry.isReady(again, answer);
+    public boolean isReady(Runnable retry, CompletableFuture<LeaderAnswer> response) {
+        return registry.isReady(retry, response);
     }
 
     @Override
     public Step begin(Origin origin) {
-        return PaxosCommitCoordinator.begin(origin, Objects.requireNonNull(place(origin.id())));
+        return PaxosCommitCoordinator.begin(origin, Objects.requireNonNull(findPlace(origin.id())));
     }
 
     /**
@@ -83,25 +83,25 @@ public final class PaxosCommit implements CommitProtocol {
      * even after a restore that left no acceptor list for its term.
      */
     @Override
-    public Step takeOver(OpenTransaction found, Origin origin) {
-        AcceptorList list = Objects.requireNonNullElse(registry.of(origin.id()), NOBODY);
+    public Step adopt(OpenTransaction open, Origin origin) {
+        AcceptorList list = Objects.requireNonNullElse(registry.of(origin.id()), LOST_ACCEPTORS);
         return PaxosCommitCoordinator.takeOver(
-                found, origin, new Place(list, list.acceptors().getFirst().id()));
+                open, origin, new Place(list, list.acceptors().getFirst().id()));
     }
 
     /** Recovers a transaction by a ballot if an earlier leader may have begun it and the log has no record (Q4). */
     @Override
     public @Nullable Step recover(Origin origin) {
         TransactionId id = origin.id();
-        boolean lost = id.birthTerm() < leader.table().term()
+        boolean unrecorded = id.birthTerm() < leader.table().term()
                 && leader.log().state().read(id) instanceof TransactionStatus.Absent absent
                 && !absent.neverBorn();
-        Place place = lost ? place(id) : null;
+        Place place = unrecorded ? findPlace(id) : null;
         return place == null ? null : PaxosCommitCoordinator.recover(origin, place);
     }
 
     /** Returns a transaction's acceptors and this node's id among them, or null if they are unknown or exclude it. */
-    private @Nullable Place place(TransactionId id) {
+    private @Nullable Place findPlace(TransactionId id) {
         AcceptorList list = registry.of(id);
         AcceptorList.Entry own = list == null ? null : registry.own(list);
         return list == null || own == null ? null : new Place(list, own.id());
@@ -110,11 +110,11 @@ public final class PaxosCommit implements CommitProtocol {
     // Acceptor requests and replies
 
     @Override
-    public void ask(TransactionId id, List<ReplicaRequest> fresh) {
-        calls.ask(id, fresh);
+    public void sendRequests(TransactionId id, List<ReplicaRequest> requests) {
+        calls.start(id, requests);
     }
 
-    private void answered(TransactionId id, AcceptorCall call, AcceptorReply reply) {
+    private void handleReply(TransactionId id, AcceptorCall call, AcceptorReply reply) {
         CoordinatorRole role = leader.role(id);
         if (role != null) {
             leader.advance(role.on(new CoordinatorEvent.Consulted(call, reply), leader.now()));
@@ -125,10 +125,10 @@ public final class PaxosCommit implements CommitProtocol {
     }
 
     /** Handles votes that a participant sent directly to an acceptor. */
-    private void reported(AcceptorId by, AcceptorReply.VotesAccepted votes) {
+    private void handleReportedVotes(AcceptorId acceptorId, AcceptorReply.VotesAccepted votes) {
         TransactionId id = votes.transaction();
-        AcceptorRequest brought = new AcceptorRequest.VoteBundle(id, votes.registered(), votes.prepared());
-        answered(id, new AcceptorCall(by, brought), votes);
+        AcceptorRequest request = new AcceptorRequest.VoteBundle(id, votes.registered(), votes.prepared());
+        handleReply(id, new AcceptorCall(acceptorId, request), votes);
     }
 
     // Periodic work
@@ -138,12 +138,12 @@ public final class PaxosCommit implements CommitProtocol {
      * has never used this protocol.
      */
     @Override
-    public long work(long now) {
-        registry.work();
+    public long runDueTasks(long now) {
+        registry.resumeWaiting();
         SortedMap<Long, AcceptorList> lists = leader.log().state().acceptors().all();
-        if (!lists.isEmpty() && now >= nextSearch) {
-            nextSearch = now + SEARCH_AGAIN_MILLIS;
-            registry.renew();
+        if (!lists.isEmpty() && now >= nextSearchAt) {
+            nextSearchAt = now + SEARCH_INTERVAL_MILLIS;
+            registry.refresh();
             // The leader must recover transactions of earlier terms that acceptors hold as not yet learned (1.3).
             lists.headMap(leader.table().term()).values().stream()
                     .flatMap(list -> list.acceptors().stream())
@@ -151,14 +151,14 @@ public final class PaxosCommit implements CommitProtocol {
                     .forEach(acceptor -> search(acceptor, null));
         }
         fence.work(now);
-        return Math.min(lists.isEmpty() ? Long.MAX_VALUE : nextSearch, calls.work(now));
+        return Math.min(lists.isEmpty() ? Long.MAX_VALUE : nextSearchAt, calls.sendDue(now));
     }
 
     private void search(AcceptorList.Entry acceptor, @Nullable TransactionId after) {
-        registry.ask(acceptor, new AcceptorRequest.ListUnlearned(after, PAGE), reply -> {
+        registry.ask(acceptor, new AcceptorRequest.ListUnlearned(after, PAGE_SIZE), reply -> {
             if (reply instanceof AcceptorReply.Unlearned page) {
                 page.held().forEach(leader::recover);
-                if (page.held().size() == PAGE) {
+                if (page.held().size() == PAGE_SIZE) {
                     search(acceptor, page.held().getLast());
                 }
             }
@@ -166,8 +166,8 @@ public final class PaxosCommit implements CommitProtocol {
     }
 
     @Override
-    public Horizon forget(Horizon wanted, long now) {
-        return fence.allow(wanted, now);
+    public Horizon limitHorizon(Horizon target, long now) {
+        return fence.allow(target, now);
     }
 
     private void recoverUnderSeal(TransactionId id, Ballot ballot) {

@@ -26,15 +26,15 @@ import org.apache.ratis.util.MD5FileUtil;
  * Reads and writes the backup format of one group: a header followed by a snapshot. The header holds the snapshot's log
  * position and an MD5 checksum, which detects a truncated or corrupted file.
  *
- * @param at the last log entry that the backup includes
+ * @param position the last log entry that the backup includes
  */
-record BackupFile(GroupState state, TermIndex at) {
+record BackupFile(GroupState state, TermIndex position) {
 
     private static final byte[] MAGIC = "ASSENT-BACKUP".getBytes(StandardCharsets.US_ASCII);
     private static final int FORMAT = 1;
 
     /** The length of an MD5 checksum. */
-    private static final int SUM_BYTES = 16;
+    private static final int CHECKSUM_BYTES = 16;
 
     /** Returns the name of a group's backup file. */
     static String nameOf(int group) {
@@ -43,19 +43,19 @@ record BackupFile(GroupState state, TermIndex at) {
 
     /** Opens a snapshot as a backup. The snapshot file must exist during this call, but may be deleted afterwards. */
     static Backup of(SingleFileSnapshotInfo snapshot) throws IOException {
-        ByteArrayOutputStream head = new ByteArrayOutputStream();
-        DataOutputStream out = new DataOutputStream(head);
+        ByteArrayOutputStream header = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(header);
         out.write(MAGIC);
         out.writeByte(FORMAT);
         out.writeLong(snapshot.getTerm());
         out.writeLong(snapshot.getIndex());
-        byte[] sum = new byte[SUM_BYTES];
-        snapshot.getFile().getFileDigest().getDigest().get(sum);
-        out.write(sum);
+        byte[] checksum = new byte[CHECKSUM_BYTES];
+        snapshot.getFile().getFileDigest().getDigest().get(checksum);
+        out.write(checksum);
         InputStream content = Files.newInputStream(snapshot.getFile().getPath());
         return new Backup(
-                new SequenceInputStream(new ByteArrayInputStream(head.toByteArray()), content),
-                head.size() + snapshot.getFile().getFileSize());
+                new SequenceInputStream(new ByteArrayInputStream(header.toByteArray()), content),
+                header.size() + snapshot.getFile().getFileSize());
     }
 
     /**
@@ -65,22 +65,22 @@ record BackupFile(GroupState state, TermIndex at) {
      */
     static BackupFile read(Path file) throws IOException {
         try (InputStream bytes = new BufferedInputStream(Files.newInputStream(file))) {
-            DataInputStream head = new DataInputStream(bytes);
-            if (!Arrays.equals(head.readNBytes(MAGIC.length), MAGIC)) {
+            DataInputStream header = new DataInputStream(bytes);
+            if (!Arrays.equals(header.readNBytes(MAGIC.length), MAGIC)) {
                 throw new IOException("it is not an Assent backup");
             }
-            int format = head.read();
+            int format = header.read();
             if (format != FORMAT) {
                 throw new IOException("it has format " + format + ", but this version supports only format " + FORMAT);
             }
-            TermIndex at = TermIndex.valueOf(head.readLong(), head.readLong());
-            byte[] expected = head.readNBytes(SUM_BYTES);
+            TermIndex position = TermIndex.valueOf(header.readLong(), header.readLong());
+            byte[] expected = header.readNBytes(CHECKSUM_BYTES);
             MessageDigest digest = MD5FileUtil.newMD5();
             GroupState state = GroupStateCodec.read(new DataInputStream(new DigestInputStream(bytes, digest)));
             if (bytes.transferTo(OutputStream.nullOutputStream()) != 0 || !Arrays.equals(digest.digest(), expected)) {
                 throw new IOException("its checksum does not match");
             }
-            return new BackupFile(state, at);
+            return new BackupFile(state, position);
         } catch (RuntimeException e) {
             throw new IOException("its content cannot be parsed", e);
         }

@@ -29,14 +29,14 @@ import org.springframework.util.FileSystemUtils;
 final class DataDirectory implements AutoCloseable {
 
     private final Topology topology;
-    private final OwnReplica own;
+    private final LocalReplica localReplica;
     private final Path root;
     private final Path marker;
     private final LockedDirectory lock;
 
-    private DataDirectory(Topology topology, OwnReplica own, Path marker, LockedDirectory lock) {
+    private DataDirectory(Topology topology, LocalReplica localReplica, Path marker, LockedDirectory lock) {
         this.topology = topology;
-        this.own = own;
+        this.localReplica = localReplica;
         this.root = topology.dataDir();
         this.marker = marker;
         this.lock = lock;
@@ -48,16 +48,16 @@ final class DataDirectory implements AutoCloseable {
      * @param marker the location of the marker file, or null for the default inside the directory
      * @throws StartupRefusedException if another process holds the directory, or its contents do not match this node
      */
-    static DataDirectory open(Topology topology, OwnReplica own, @Nullable Path marker) {
+    static DataDirectory open(Topology topology, LocalReplica localReplica, @Nullable Path marker) {
         Path root = topology.dataDir();
         return LockedDirectory.open(root, lock -> {
-            DataDirectory directory = new DataDirectory(topology, own, NodeMarker.file(root, marker), lock);
+            DataDirectory directory = new DataDirectory(topology, localReplica, NodeMarker.file(root, marker), lock);
             directory.check();
-            if (own.enters()) {
+            if (localReplica.joins()) {
                 // Write the marker before any data, or the data would be mistaken for that of the lost replica.
-                directory.content(true).write(directory.marker);
+                directory.expectedMarker(true).write(directory.marker);
             }
-            if (own.restores()) {
+            if (localReplica.restores()) {
                 directory.restore();
             }
             return directory;
@@ -71,32 +71,32 @@ final class DataDirectory implements AutoCloseable {
     private void restore() throws IOException {
         Path backups = topology.backups();
         if (backups != null) {
-            Path written = root.resolve("restored");
-            new Restoration(topology, own.id(), backups).write(written);
-            content(false).write(marker);
-            FileSystemUtils.deleteRecursively(groups());
-            DurableFiles.moveInto(written, groups());
+            Path staging = root.resolve("restored");
+            new ClusterRestore(topology, localReplica.id(), backups).write(staging);
+            expectedMarker(false).write(marker);
+            FileSystemUtils.deleteRecursively(groupsDirectory());
+            DurableFiles.moveInto(staging, groupsDirectory());
         }
     }
 
     /** Returns the directory in which Ratis stores its groups. */
-    Path groups() {
-        return groupsOf(root);
+    Path groupsDirectory() {
+        return groupsDirectoryOf(root);
     }
 
-    static Path groupsOf(Path dataDir) {
+    static Path groupsDirectoryOf(Path dataDir) {
         return dataDir.resolve("raft");
     }
 
     /** Returns the directory to which Ratis moves removed groups. */
-    Path removed() {
+    Path removedDirectory() {
         return root.resolve("removed");
     }
 
     /** Records in the marker that this node's groups now have data, unless the marker is already up to date. */
-    void mark() {
+    void updateMarker() {
         try {
-            NodeMarker content = content(false);
+            NodeMarker content = expectedMarker(false);
             if (!content.equals(NodeMarker.read(marker))) {
                 content.write(marker);
             }
@@ -105,15 +105,15 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private NodeMarker content(boolean entering) {
+    private NodeMarker expectedMarker(boolean entering) {
         SortedMap<Integer, Set<String>> groups = new TreeMap<>();
         topology.hosted().forEach(group -> groups.put(group.number(), Set.copyOf(group.nodes())));
-        return new NodeMarker(topology.self(), own.id(), groups, entering);
+        return new NodeMarker(topology.self(), localReplica.id(), groups, entering);
     }
 
     private void check() throws IOException {
         Set<Integer> present = presentGroups();
-        Set<Integer> hosted = content(false).groups().keySet();
+        Set<Integer> hosted = expectedMarker(false).groups().keySet();
         NodeMarker content = NodeMarker.read(marker);
         if (content != null) {
             checkMarker(content, hosted, present);
@@ -142,7 +142,7 @@ final class DataDirectory implements AutoCloseable {
                             + "), but this node is \"" + topology.self() + "\".",
                     "Set assent.node.id to \"" + node + "\", or assent.node.data-dir to this node's own directory.");
         }
-        if (own.enters() || own.restores()) {
+        if (localReplica.joins() || localReplica.restores()) {
             return; // This replica id has not voted or acknowledged anything yet.
         }
         Set<Integer> marked = new TreeSet<>(content.groups().keySet());
@@ -150,7 +150,7 @@ final class DataDirectory implements AutoCloseable {
             marked.removeAll(present);
             throw new StartupRefusedException(
                     "Node " + node + " previously had data of groups " + marked + " (according to " + marker
-                            + "), but the data is missing from " + groups() + ".",
+                            + "), but the data is missing from " + groupsDirectory() + ".",
                     "If a volume is not mounted, mount it. If the data is lost: " + StartupRefusedException.JOIN_ANEW);
         }
         if (!marked.equals(hosted)) {
@@ -163,7 +163,7 @@ final class DataDirectory implements AutoCloseable {
 
     /** Verifies the file that holds the Raft vote. Without it, this replica could vote twice in a term. */
     private void checkVote(Topology.Group group) throws IOException {
-        Path file = current(group).resolve("raft-meta");
+        Path file = currentDirectory(group).resolve("raft-meta");
         Properties vote = new Properties();
         try (InputStream in = Files.newInputStream(file)) {
             vote.load(in);
@@ -187,9 +187,9 @@ final class DataDirectory implements AutoCloseable {
         if (stored.isEmpty() || stored.equals(configured)) {
             return;
         }
-        boolean asCreated =
+        boolean matchesMarker =
                 content != null && configured.equals(content.groups().get(group.number()));
-        if (!asCreated || !configured.containsAll(stored)) {
+        if (!matchesMarker || !configured.containsAll(stored)) {
             throw new StartupRefusedException(
                     "Group " + group.number() + " was created on the nodes " + stored
                             + ", but the configuration assigns it to " + new TreeSet<>(configured) + ".",
@@ -202,7 +202,7 @@ final class DataDirectory implements AutoCloseable {
      * tolerated because the log also contains the membership.
      */
     private Set<String> storedNodes(Topology.Group group) throws IOException {
-        Path file = current(group).resolve("raft-meta.conf");
+        Path file = currentDirectory(group).resolve("raft-meta.conf");
         Set<String> stored = new TreeSet<>();
         if (Files.exists(file)) {
             try (InputStream in = Files.newInputStream(file)) {
@@ -216,17 +216,18 @@ final class DataDirectory implements AutoCloseable {
         return stored;
     }
 
-    private Path current(Topology.Group group) {
-        return groups().resolve(GroupLog.idOf(group.number()).getUuid().toString())
+    private Path currentDirectory(Topology.Group group) {
+        return groupsDirectory()
+                .resolve(GroupLog.idOf(group.number()).getUuid().toString())
                 .resolve("current");
     }
 
     /** Returns the numbers of the groups that have data in this directory. */
     private Set<Integer> presentGroups() throws IOException {
-        if (!Files.isDirectory(groups())) {
+        if (!Files.isDirectory(groupsDirectory())) {
             return Set.of();
         }
-        try (Stream<Path> directories = Files.list(groups())) {
+        try (Stream<Path> directories = Files.list(groupsDirectory())) {
             return directories
                     .filter(directory ->
                             Files.exists(directory.resolve("current").resolve("raft-meta")))

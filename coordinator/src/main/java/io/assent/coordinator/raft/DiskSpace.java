@@ -44,21 +44,21 @@ final class DiskSpace {
      *
      * @throws IOException if the free space cannot be determined
      */
-    synchronized Level look() throws IOException {
-        long free = free();
+    synchronized Level check() throws IOException {
+        long free = freeBytes();
         // Leaving LOW requires a 10% margin. Otherwise a temporary file could toggle the level at every check.
         low = free < lowBytes || (low && free < lowBytes + lowBytes / 10);
-        if (free < fullBytes()) {
+        if (free < fullThresholdBytes()) {
             return Level.FULL;
         }
-        if (!low && ballastBytes > 0 && free > lowBytes + 2 * ballastBytes && size() != ballastBytes) {
-            fill();
+        if (!low && ballastBytes > 0 && free > lowBytes + 2 * ballastBytes && ballastSize() != ballastBytes) {
+            createBallast();
         }
         return low ? Level.LOW : Level.AMPLE;
     }
 
     /** Deletes the ballast file. Returns true if a file was deleted. */
-    synchronized boolean release() {
+    synchronized boolean releaseBallast() {
         try {
             return Files.deleteIfExists(ballast);
         } catch (IOException e) {
@@ -71,30 +71,30 @@ final class DiskSpace {
      * Returns the free space below which the disk counts as full. The threshold is a fraction of the ballast size, with
      * a fixed minimum, so that the whole ballast is still available for the shutdown.
      */
-    private long fullBytes() {
+    private long fullThresholdBytes() {
         return Math.max(64 * 1024, ballastBytes / 4);
     }
 
-    private long free() throws IOException {
+    private long freeBytes() throws IOException {
         return Files.getFileStore(directory).getUsableSpace();
     }
 
-    private long size() throws IOException {
+    private long ballastSize() throws IOException {
         return Files.exists(ballast) ? Files.size(ballast) : 0;
     }
 
-    private void fill() {
+    private void createBallast() {
         byte[] block = new byte[BLOCK_BYTES];
         try {
             try (OutputStream out = Files.newOutputStream(ballast)) {
-                for (long rest = ballastBytes; rest > 0; rest -= block.length) {
-                    out.write(block, 0, (int) Math.min(block.length, rest));
+                for (long remaining = ballastBytes; remaining > 0; remaining -= block.length) {
+                    out.write(block, 0, (int) Math.min(block.length, remaining));
                 }
             }
             DurableFiles.force(ballast);
         } catch (IOException e) {
             LOG.warn("Failed to write the ballast file {}", ballast, e);
-            release();
+            releaseBallast();
         }
     }
 }

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Implements {@link Log} for one group on top of a Ratis division. Submits batches, reports their results, and tracks
  * leadership and replication progress.
  */
-final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
+final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Engine {
 
     /** The high 64 bits of every Ratis group id, "assent" in ASCII. The low 64 bits are the group number. */
     private static final long ID_PREFIX = 0x6173_7365_6e74_0000L;
@@ -46,18 +46,18 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     private final RaftNode node;
     private final Membership membership;
     private final GroupStateMachine machine;
-    private final Submitter submitter;
-    private final Timer appends;
+    private final BatchSubmitter submitter;
+    private final Timer appendTimer;
     private final ClientId client = ClientId.randomId();
-    private final Freshness freshness = new Freshness();
-    private final Object leadership = new Object();
+    private final StalenessEstimator freshness = new StalenessEstimator();
+    private final Object leadershipLock = new Object();
     private volatile RaftServer.@Nullable Division division;
     private volatile @Nullable Listener listener;
     private volatile boolean accepting = true;
     private volatile boolean caughtUp;
-    private final CatchUp progress = new CatchUp();
-    /** The term in which this replica is the ready leader, or 0. Writes are guarded by {@code leadership}. */
-    private volatile long leads;
+    private final CatchUpTracker progress = new CatchUpTracker();
+    /** The term in which this replica is the ready leader, or 0. Writes are guarded by {@code leadershipLock}. */
+    private volatile long leaderTerm;
 
     /** Creates the log of a group. Fatal failures are reported to {@code node}. */
     GroupLog(
@@ -74,8 +74,8 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         this.membership = membership;
         this.machine = new GroupStateMachine(group.number(), this);
         String number = Integer.toString(group.number());
-        this.submitter = new Submitter(number, origin, limits.pendingBatches(), this, this::tell);
-        this.appends = Timer.builder("assent.log.append")
+        this.submitter = new BatchSubmitter(number, origin, limits.pendingBatches(), this, this::reportVerdict);
+        this.appendTimer = Timer.builder("assent.log.append")
                 .description("Time from submitting a batch to the log until it is applied")
                 .tag("group", number)
                 .register(meters);
@@ -83,7 +83,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
                 .description("Committed entries that this replica has not applied")
                 .tag("group", number)
                 .register(meters);
-        Gauge.builder("assent.log.queue", submitter, Submitter::size)
+        Gauge.builder("assent.log.queue", submitter, BatchSubmitter::size)
                 .description("Submitted batches whose result is not known yet")
                 .tag("group", number)
                 .register(meters);
@@ -121,31 +121,31 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     }
 
     /** Starts accepting batches. Called once Ratis is running the group. */
-    void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashes) {
+    void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashHandler) {
         division = opened;
-        submitter.start(crashes);
-        verify(opened);
+        submitter.start(crashHandler);
+        verifyLeadership(opened);
     }
 
     /** Sets whether this replica accepts batches while it is the leader. */
-    void accept(boolean now) {
-        accepting = now;
+    void setAccepting(boolean accept) {
+        accepting = accept;
     }
 
     /** Performs the periodic checks for which Ratis has no callback: append timeouts, leadership and progress. */
-    void watch(long appendTimeoutNanos) {
-        submitter.giveUpOlderThan(appendTimeoutNanos);
-        RaftServer.Division present = division;
-        if (present == null || !present.getInfo().isAlive()) {
+    void runChecks(long appendTimeoutNanos) {
+        submitter.abandonOlderThan(appendTimeoutNanos);
+        RaftServer.Division current = division;
+        if (current == null || !current.getInfo().isAlive()) {
             return;
         }
-        verify(present);
-        freshness.sample(lastIndex(present));
+        verifyLeadership(current);
+        freshness.sample(lastIndex(current));
         TermIndex applied = machine.getLastAppliedTermIndex();
-        long committed = present.getRaftLog().getLastCommittedIndex();
-        boolean follows = present.getInfo().getLeaderId() != null
-                && applied.getTerm() == present.getInfo().getCurrentTerm();
-        caughtUp = progress.look(applied.getIndex(), committed, follows);
+        long committed = current.getRaftLog().getLastCommittedIndex();
+        boolean followsLeader = current.getInfo().getLeaderId() != null
+                && applied.getTerm() == current.getInfo().getCurrentTerm();
+        caughtUp = progress.sample(applied.getIndex(), committed, followsLeader);
         if (progress.isStuck()) {
             LOG.error(
                     "The replica has stopped applying entries: group={} appliedIndex={} commitIndex={}",
@@ -159,7 +159,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     void close() {
         accepting = false;
         submitter.close();
-        lose(leads);
+        reportLeadershipLost(leaderTerm);
     }
 
     @Override
@@ -169,10 +169,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
 
     @Override
     public void listen(Listener newListener) {
-        synchronized (leadership) {
+        synchronized (leadershipLock) {
             listener = newListener;
-            if (leads != 0) {
-                newListener.gained(leads);
+            if (leaderTerm != 0) {
+                newListener.gained(leaderTerm);
             }
         }
     }
@@ -190,22 +190,24 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     @Override
     public long staleMillis() {
         TermIndex applied = machine.getLastAppliedTermIndex();
-        Leadership present = leadership();
-        return present.leader() == null || present.term() != applied.getTerm()
-                ? Freshness.UNKNOWN
+        Leadership current = leadership();
+        return current.leader() == null || current.term() != applied.getTerm()
+                ? StalenessEstimator.UNKNOWN
                 : freshness.millisSince(applied.getIndex());
     }
 
     @Override
     public Leadership leadership() {
-        RaftServer.Division present = division;
-        if (present == null) {
+        RaftServer.Division current = division;
+        if (current == null) {
             return new Leadership(0, null, false);
         }
-        RaftPeerId leader = present.getInfo().getLeaderId();
-        long term = present.getInfo().getCurrentTerm();
+        RaftPeerId leader = current.getInfo().getLeaderId();
+        long term = current.getInfo().getCurrentTerm();
         return new Leadership(
-                term, leader == null ? null : ReplicaId.nodeOf(leader.toString()), leads != 0 && leads == term);
+                term,
+                leader == null ? null : ReplicaId.nodeOf(leader.toString()),
+                leaderTerm != 0 && leaderTerm == term);
     }
 
     @Override
@@ -214,20 +216,20 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     }
 
     @Override
-    public void handOver(Predicate<String> to) {
-        var unused = membership.transfer(this, to);
+    public void handOver(Predicate<String> eligible) {
+        var unused = membership.transferLeadership(this, eligible);
     }
 
     @Override
-    public CompletionStage<Members> settle(String holder, @Nullable String replica) {
-        return membership.settle(this, holder, replica);
+    public CompletionStage<Members> settle(String nodeId, @Nullable String replica) {
+        return membership.reconcile(this, nodeId, replica);
     }
 
     /** Returns whether this replica is a member of the group according to its own Raft configuration. */
     boolean isMember() {
-        RaftServer.Division present = division;
-        return present != null
-                && present.getRaftConf().getCurrentPeers().stream()
+        RaftServer.Division current = division;
+        return current != null
+                && current.getRaftConf().getCurrentPeers().stream()
                         .anyMatch(peer -> peer.getId().equals(self));
     }
 
@@ -237,8 +239,8 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     }
 
     private long lag() {
-        RaftServer.Division present = division;
-        return present == null ? 0 : Math.max(0, present.getRaftLog().getLastCommittedIndex() - appliedIndex());
+        RaftServer.Division current = division;
+        return current == null ? 0 : Math.max(0, current.getRaftLog().getLastCommittedIndex() - appliedIndex());
     }
 
     private static long lastIndex(RaftServer.Division division) {
@@ -250,22 +252,22 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
      * Checks that this replica is still the leader. Ratis may report the loss of leadership before the gain, in which
      * case no further callback would correct it.
      */
-    private void verify(RaftServer.Division present) {
-        DivisionInfo info = present.getInfo();
-        long term = leads;
-        boolean holds = info.getLifeCycleState().isRunning() && info.isLeader() && info.getCurrentTerm() == term;
-        if (term != 0 && !holds) {
-            lose(term);
+    private void verifyLeadership(RaftServer.Division current) {
+        DivisionInfo info = current.getInfo();
+        long term = leaderTerm;
+        boolean stillLeader = info.getLifeCycleState().isRunning() && info.isLeader() && info.getCurrentTerm() == term;
+        if (term != 0 && !stillLeader) {
+            reportLeadershipLost(term);
         }
     }
 
-    private void lose(long term) {
-        synchronized (leadership) {
-            Listener told = listener;
-            if (leads == term && term != 0) {
-                leads = 0;
-                if (told != null) {
-                    told.lost();
+    private void reportLeadershipLost(long term) {
+        synchronized (leadershipLock) {
+            Listener currentListener = listener;
+            if (leaderTerm == term && term != 0) {
+                leaderTerm = 0;
+                if (currentListener != null) {
+                    currentListener.lost();
                 }
             }
         }
@@ -274,10 +276,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
     /** Submits an entry directly to the division. Going through the server would wait for a thread of its pool. */
     @Override
     public CompletableFuture<RaftClientReply> submit(long number, byte[] entry) throws IOException {
-        if (!(division instanceof RaftClientAsynchronousProtocol present)) {
+        if (!(division instanceof RaftClientAsynchronousProtocol current)) {
             throw new IOException("The group is not open");
         }
-        return present.submitClientRequestAsync(RaftClientRequest.newBuilder()
+        return current.submitClientRequestAsync(RaftClientRequest.newBuilder()
                 .setClientId(client)
                 .setServerId(self)
                 .setGroupId(id)
@@ -292,68 +294,68 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, Submitter.Engine {
         return accepting && division != null;
     }
 
-    private void tell(BatchId batch, PendingBatch.Verdict verdict) {
-        Listener told = listener;
-        if (told != null && verdict == PendingBatch.Verdict.REFUSED) {
-            told.refused(batch);
-        } else if (told != null) {
-            told.unknown(batch);
+    private void reportVerdict(BatchId batch, PendingBatch.Verdict verdict) {
+        Listener currentListener = listener;
+        if (currentListener != null && verdict == PendingBatch.Verdict.REFUSED) {
+            currentListener.refused(batch);
+        } else if (currentListener != null) {
+            currentListener.unknown(batch);
         }
     }
 
     // State machine callbacks
 
     @Override
-    public @Nullable PendingBatch requested(RaftClientRequest request) {
-        return request.getClientId().equals(client) ? submitter.underWay(request.getCallId()) : null;
+    public @Nullable PendingBatch findPendingBatch(RaftClientRequest request) {
+        return request.getClientId().equals(client) ? submitter.findPending(request.getCallId()) : null;
     }
 
     @Override
-    public void applied(LogEntry entry, TermIndex at, List<ApplyResult> results) {
-        PendingBatch batch = submitter.settle(entry);
+    public void onApplied(LogEntry entry, TermIndex position, List<ApplyResult> results) {
+        PendingBatch batch = submitter.completeApplied(entry);
         if (batch != null) {
-            appends.record(System.nanoTime() - batch.since(), TimeUnit.NANOSECONDS);
-            Listener told = listener;
-            if (told != null) {
-                told.applied(batch.id(), at.getIndex(), at.getTerm(), results);
+            appendTimer.record(System.nanoTime() - batch.createdAtNanos(), TimeUnit.NANOSECONDS);
+            Listener currentListener = listener;
+            if (currentListener != null) {
+                currentListener.applied(batch.id(), position.getIndex(), position.getTerm(), results);
             }
         }
     }
 
     @Override
-    public void ready(long term) {
-        synchronized (leadership) {
-            leads = term;
-            Listener told = listener;
-            if (told != null) {
-                told.gained(term);
+    public void onLeaderReady(long term) {
+        synchronized (leadershipLock) {
+            leaderTerm = term;
+            Listener currentListener = listener;
+            if (currentListener != null) {
+                currentListener.gained(term);
             }
         }
-        RaftServer.Division present = division;
-        if (present != null) {
-            verify(present);
+        RaftServer.Division current = division;
+        if (current != null) {
+            verifyLeadership(current);
         }
     }
 
     @Override
-    public void notLeading() {
-        lose(leads);
+    public void onNotLeader() {
+        reportLeadershipLost(leaderTerm);
     }
 
     @Override
-    public void frozen(TermIndex at, Throwable cause) {
+    public void onApplyFailed(TermIndex position, Throwable cause) {
         node.fail(
-                "Entry " + at + " of the log of group " + group.number() + " cannot be applied by this version.",
+                "Entry " + position + " of the log of group " + group.number() + " cannot be applied by this version.",
                 cause);
     }
 
     @Override
-    public void logFailed(@Nullable Throwable cause) {
+    public void onLogFailed(@Nullable Throwable cause) {
         node.fail("The log of group " + group.number() + " can no longer be written.", cause);
     }
 
     @Override
-    public void closed() {
-        node.failClosed(group.number());
+    public void onClosed() {
+        node.failOnClosedGroup(group.number());
     }
 }

@@ -44,11 +44,11 @@ final class GroupStateMachine extends BaseStateMachine {
 
     private final Hooks hooks;
     private final SnapshotStore snapshots = new SnapshotStore();
-    private final Object installing = new Object();
+    private final Object installLock = new Object();
     private volatile GroupState state;
     private volatile boolean frozen;
     /** Whether the leader's first entry of its term is being applied. Confined to the applying thread. */
-    private boolean becomesReady;
+    private boolean leaderReadyPending;
     /** The earliest {@link System#nanoTime} for the next snapshot attempt, or 0. Confined to the applying thread. */
     private long snapshotRetryAt;
 
@@ -57,25 +57,25 @@ final class GroupStateMachine extends BaseStateMachine {
 
         /** Returns the pending batch behind an append request, or null if the request is not one of this process's. */
         @Nullable
-        PendingBatch requested(RaftClientRequest request);
+        PendingBatch findPendingBatch(RaftClientRequest request);
 
         /** Called when an entry has been applied. The results are in record order. */
-        void applied(LogEntry entry, TermIndex at, List<ApplyResult> results);
+        void onApplied(LogEntry entry, TermIndex position, List<ApplyResult> results);
 
         /** Called when this replica is the leader and has applied its first entry of the term. */
-        void ready(long term);
+        void onLeaderReady(long term);
 
         /** Called when this replica is not the leader. */
-        void notLeading();
+        void onNotLeader();
 
         /** Called when an entry cannot be applied. */
-        void frozen(TermIndex at, Throwable cause);
+        void onApplyFailed(TermIndex position, Throwable cause);
 
         /** Called when the log cannot be written or read. */
-        void logFailed(@Nullable Throwable cause);
+        void onLogFailed(@Nullable Throwable cause);
 
         /** Called when Ratis has closed the group. */
-        void closed();
+        void onClosed();
     }
 
     GroupStateMachine(int group, Hooks hooks) {
@@ -117,15 +117,15 @@ final class GroupStateMachine extends BaseStateMachine {
     /** Syncs a received snapshot to disk and moves to PAUSED. Called before Ratis moves the files into place. */
     @Override
     public void pause() {
-        synchronized (installing) {
+        synchronized (installLock) {
             if (getLifeCycleState() == LifeCycle.State.PAUSED) {
                 return;
             }
             try {
-                snapshots.forceReceived();
+                snapshots.syncReceived();
             } catch (IOException e) {
                 // Ratis does not expect this call to fail, but must not discard the log for an unsynced snapshot.
-                hooks.logFailed(e);
+                hooks.onLogFailed(e);
                 throw new IllegalStateException("Failed to sync the received snapshot to disk", e);
             }
             getLifeCycle().transition(LifeCycle.State.PAUSING);
@@ -136,7 +136,7 @@ final class GroupStateMachine extends BaseStateMachine {
     /** Loads an installed snapshot and moves to RUNNING. Called on the applying thread once the files are in place. */
     @Override
     public void reinitialize() throws IOException {
-        synchronized (installing) {
+        synchronized (installLock) {
             SingleFileSnapshotInfo installed = snapshots.latestInstalled();
             if (installed == null) {
                 throw new IOException("The installed snapshot is missing");
@@ -149,14 +149,14 @@ final class GroupStateMachine extends BaseStateMachine {
     @Override
     public void close() {
         getLifeCycle().checkStateAndClose();
-        hooks.closed();
+        hooks.onClosed();
     }
 
     // Appending
 
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
-        PendingBatch batch = hooks.requested(request);
+        PendingBatch batch = hooks.findPendingBatch(request);
         TransactionContext context = TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setClientRequest(request)
@@ -174,7 +174,7 @@ final class GroupStateMachine extends BaseStateMachine {
      */
     @Override
     public TransactionContext preAppendTransaction(TransactionContext context) throws IOException {
-        if (!(context.getStateMachineContext() instanceof PendingBatch batch) || !batch.append()) {
+        if (!(context.getStateMachineContext() instanceof PendingBatch batch) || !batch.markAppended()) {
             throw new StateMachineException("The batch was abandoned before it was appended", false);
         }
         return context;
@@ -185,25 +185,25 @@ final class GroupStateMachine extends BaseStateMachine {
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext context) {
         LogEntryProto entry = context.getLogEntry();
-        TermIndex at = TermIndex.valueOf(entry);
+        TermIndex position = TermIndex.valueOf(entry);
         if (!frozen) {
             try {
-                apply(entry.getStateMachineLogEntry().getLogData().toByteArray(), at);
+                apply(entry.getStateMachineLogEntry().getLogData().toByteArray(), position);
             } catch (RuntimeException | Error e) {
                 frozen = true;
-                hooks.frozen(at, e);
+                hooks.onApplyFailed(position, e);
             }
         }
         return APPLIED;
     }
 
-    private void apply(byte[] content, TermIndex at) {
+    private void apply(byte[] content, TermIndex position) {
         LogEntry entry = LogEntry.ofBytes(content);
-        GroupState present = state;
-        long author = entry.term() == LogEntry.UNTOLD ? at.getTerm() : entry.term();
-        List<ApplyResult> results = present.apply(entry.records(), author, at.getTerm());
-        updateLastAppliedTermIndex(at);
-        hooks.applied(entry, at, Collections.unmodifiableList(results));
+        GroupState current = state;
+        long authorTerm = entry.term() == LogEntry.NO_TERM ? position.getTerm() : entry.term();
+        List<ApplyResult> results = current.apply(entry.records(), authorTerm, position.getTerm());
+        updateLastAppliedTermIndex(position);
+        hooks.onApplied(entry, position, Collections.unmodifiableList(results));
     }
 
     /** Advances the state past an internal Ratis entry. Also called on the applying thread. */
@@ -214,9 +214,9 @@ final class GroupStateMachine extends BaseStateMachine {
         }
         state.advance(term);
         updateLastAppliedTermIndex(term, index);
-        if (becomesReady) {
-            becomesReady = false;
-            hooks.ready(term);
+        if (leaderReadyPending) {
+            leaderReadyPending = false;
+            hooks.onLeaderReady(term);
         }
     }
 
@@ -226,24 +226,24 @@ final class GroupStateMachine extends BaseStateMachine {
      */
     @Override
     public void notifyLeaderReady() {
-        becomesReady = true;
+        leaderReadyPending = true;
     }
 
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pendingEntries) {
-        hooks.notLeading();
+        hooks.onNotLeader();
     }
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId newLeader) {
         if (!self.getPeerId().equals(newLeader)) {
-            hooks.notLeading();
+            hooks.onNotLeader();
         }
     }
 
     @Override
     public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
-        hooks.logFailed(cause);
+        hooks.onLogFailed(cause);
     }
 
     // Snapshots
@@ -255,21 +255,21 @@ final class GroupStateMachine extends BaseStateMachine {
      */
     @Override
     public long takeSnapshot() {
-        TermIndex at = getLastAppliedTermIndex();
-        if (frozen || !getLifeCycleState().isRunning() || at.getIndex() < 0 || mustWaitForSnapshot()) {
+        TermIndex position = getLastAppliedTermIndex();
+        if (frozen || !getLifeCycleState().isRunning() || position.getIndex() < 0 || mustWaitForSnapshot()) {
             return RaftLog.INVALID_LOG_INDEX;
         }
         SingleFileSnapshotInfo latest = snapshots.latest();
-        if (latest != null && latest.getIndex() >= at.getIndex()) {
+        if (latest != null && latest.getIndex() >= position.getIndex()) {
             return latest.getIndex();
         }
         try {
-            snapshots.write(state, at);
+            snapshots.write(state, position);
             snapshotRetryAt = 0;
-            return at.getIndex();
+            return position.getIndex();
         } catch (IOException | RuntimeException e) {
             snapshotRetryAt = System.nanoTime() + SNAPSHOT_RETRY_NANOS;
-            LOG.error("Failed to take a snapshot, will retry later: group={} position={}", state.group(), at, e);
+            LOG.error("Failed to take a snapshot, will retry later: group={} position={}", state.group(), position, e);
             return RaftLog.INVALID_LOG_INDEX;
         }
     }
@@ -286,6 +286,6 @@ final class GroupStateMachine extends BaseStateMachine {
 
     @Override
     public StateMachineStorage getStateMachineStorage() {
-        return snapshots.engineView();
+        return snapshots.ratisStorage();
     }
 }

@@ -18,15 +18,15 @@ import java.util.List;
  *
  * @param origin the process that submitted the batch
  * @param batch the batch number within that process
- * @param term the term of the leader that wrote the records, or {@link #UNTOLD} for an entry in the first format
+ * @param term the term of the leader that wrote the records, or {@link #NO_TERM} for an entry in the first format
  * @param records the records; may be empty
  */
 record LogEntry(Origin origin, long batch, long term, List<LogRecord> records) {
 
     /** The term of an entry in the first format, which has no term field. The entry's Raft term is used instead. */
-    static final long UNTOLD = -1;
+    static final long NO_TERM = -1;
 
-    private static final int WITHOUT_TERM = 1;
+    private static final int FORMAT_WITHOUT_TERM = 1;
 
     /** The header format that this version writes. All earlier formats can be read. */
     private static final int FORMAT = 2;
@@ -70,14 +70,14 @@ record LogEntry(Origin origin, long batch, long term, List<LogRecord> records) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         try {
             int format = in.readUnsignedByte();
-            if (format != FORMAT && format != WITHOUT_TERM) {
+            if (format != FORMAT && format != FORMAT_WITHOUT_TERM) {
                 throw new IllegalArgumentException(
                         "The log has an entry of format " + format + ", but this version supports only formats "
-                                + WITHOUT_TERM + " and " + FORMAT + ". Run a newer version");
+                                + FORMAT_WITHOUT_TERM + " and " + FORMAT + ". Run a newer version");
             }
             Origin origin = new Origin(in.readUTF(), in.readLong());
             long batch = in.readLong();
-            long term = format == WITHOUT_TERM ? UNTOLD : in.readLong();
+            long term = format == FORMAT_WITHOUT_TERM ? NO_TERM : in.readLong();
             return new LogEntry(origin, batch, term, LogRecordCodec.decode(in.readAllBytes()));
         } catch (IOException e) {
             throw new UncheckedIOException("A log entry is truncated", e);

@@ -61,7 +61,7 @@ public record LogProperties(
             isTrue(
                     timeoutMax.compareTo(timeoutMin) > 0 && timeoutMax.compareTo(Duration.ofHours(1)) <= 0,
                     "assent.raft.election.timeout-max must be greater than assent.raft.election.timeout-min and at most 1h");
-            between("election.step-down-wait", stepDownWait, "1ms", "1h");
+            requireBetween("election.step-down-wait", stepDownWait, "1ms", "1h");
         }
     }
 
@@ -83,13 +83,13 @@ public record LogProperties(
             @DefaultValue("10s") Duration retryCacheExpiry) {
 
         public Append {
-            between("append.timeout", timeout, "100ms", "1h");
+            requireBetween("append.timeout", timeout, "100ms", "1h");
             isTrue(
                     pendingBatches >= 1 && pendingBatches <= 4_096,
                     "assent.raft.append.pending-batches must be between 1 and 4096");
-            between("append.pending-size", pendingSize, ENTRIES, "1GB");
-            between("append.buffer-size", bufferSize, ENTRIES, MESSAGE);
-            between("append.retry-cache-expiry", retryCacheExpiry, "1ms", "1h");
+            requireBetween("append.pending-size", pendingSize, TWO_ENTRIES_SIZE, "1GB");
+            requireBetween("append.buffer-size", bufferSize, TWO_ENTRIES_SIZE, MAX_MESSAGE_SIZE);
+            requireBetween("append.retry-cache-expiry", retryCacheExpiry, "1ms", "1h");
         }
     }
 
@@ -110,11 +110,11 @@ public record LogProperties(
             @DefaultValue("32MB") DataSize cachedSize) {
 
         public Segment {
-            between("segment.size", size, "4KB", "1GB");
+            requireBetween("segment.size", size, "4KB", "1GB");
             isTrue(
                     preallocated.toBytes() >= 1024 && preallocated.compareTo(size) <= 0,
                     "assent.raft.segment.preallocated must be between 1KB and assent.raft.segment.size");
-            between("segment.write-buffer", writeBuffer, ENTRIES, MESSAGE);
+            requireBetween("segment.write-buffer", writeBuffer, TWO_ENTRIES_SIZE, MAX_MESSAGE_SIZE);
             isTrue(cachedSegments >= 2, "assent.raft.segment.cached-segments must be at least 2");
             isTrue(cachedSize.toBytes() > 0, "assent.raft.segment.cached-size must be positive");
         }
@@ -163,10 +163,10 @@ public record LogProperties(
     }
 
     /** Two entries of {@link Log#MAX_ENTRY_BYTES}. */
-    private static final String ENTRIES = 2 * Log.MAX_ENTRY_BYTES / (1024 * 1024) + "MB";
+    private static final String TWO_ENTRIES_SIZE = 2 * Log.MAX_ENTRY_BYTES / (1024 * 1024) + "MB";
 
     /** Ratis limits a message to 64 MB, of which it reserves 1 MB for its own use. */
-    private static final String MESSAGE = "63MB";
+    private static final String MAX_MESSAGE_SIZE = "63MB";
 
     public LogProperties {
         isTrue(
@@ -174,21 +174,21 @@ public record LogProperties(
                 "assent.raft.segment.write-buffer (" + segment.writeBuffer().toBytes()
                         + "B) must not be less than assent.raft.append.buffer-size ("
                         + append.bufferSize().toBytes() + "B)");
-        between("staging-timeout", stagingTimeout, "1ms", "1h");
-        between("transfer-timeout", transferTimeout, "0", "1h");
-        between("close-timeout", closeTimeout, "1ms", "1h");
+        requireBetween("staging-timeout", stagingTimeout, "1ms", "1h");
+        requireBetween("transfer-timeout", transferTimeout, "0", "1h");
+        requireBetween("close-timeout", closeTimeout, "1ms", "1h");
     }
 
-    private static void between(String name, Duration time, String least, String most) {
+    private static void requireBetween(String name, Duration time, String min, String max) {
         isTrue(
-                time.compareTo(DurationStyle.SIMPLE.parse(least)) >= 0
-                        && time.compareTo(DurationStyle.SIMPLE.parse(most)) <= 0,
-                "assent.raft." + name + " must be between " + least + " and " + most);
+                time.compareTo(DurationStyle.SIMPLE.parse(min)) >= 0
+                        && time.compareTo(DurationStyle.SIMPLE.parse(max)) <= 0,
+                "assent.raft." + name + " must be between " + min + " and " + max);
     }
 
-    private static void between(String name, DataSize size, String least, String most) {
+    private static void requireBetween(String name, DataSize size, String min, String max) {
         isTrue(
-                size.compareTo(DataSize.parse(least)) >= 0 && size.compareTo(DataSize.parse(most)) <= 0,
-                "assent.raft." + name + " must be between " + least + " and " + most);
+                size.compareTo(DataSize.parse(min)) >= 0 && size.compareTo(DataSize.parse(max)) <= 0,
+                "assent.raft." + name + " must be between " + min + " and " + max);
     }
 }

@@ -37,9 +37,9 @@ final class Membership {
     private static final long LOST_AFTER_MILLIS = 5_000;
 
     /** How long a call waits for a change. Sufficient when the new replica has little to catch up on. */
-    private static final long PATIENCE_MILLIS = 1_000;
+    private static final long CHANGE_WAIT_MILLIS = 1_000;
 
-    private static final String UNDER_WAY = "a membership change is in progress";
+    private static final String CHANGE_IN_PROGRESS = "a membership change is in progress";
 
     private final Topology topology;
     private final LogProperties properties;
@@ -50,11 +50,11 @@ final class Membership {
     }
 
     /** Transfers leadership to an eligible replica if this node leads the group. Never completes exceptionally. */
-    CompletableFuture<?> transfer(GroupLog log, Predicate<String> to) {
+    CompletableFuture<?> transferLeadership(GroupLog log, Predicate<String> to) {
         RaftServer.Division division = log.division();
         String next = division == null || !division.getInfo().isLeader()
                 ? null
-                : successor(division, to).orElse(null);
+                : findSuccessor(division, to).orElse(null);
         if (division == null || next == null) {
             return CompletableFuture.completedFuture(null);
         }
@@ -62,7 +62,7 @@ final class Membership {
         long timeout = Math.max(1, properties.transferTimeout().toMillis());
         var request = new TransferLeadershipRequest(
                 ClientId.randomId(), division.getId(), log.id(), 0, RaftPeerId.valueOf(next), timeout);
-        return EngineCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
+        return RatisCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
                 .thenAccept(failure -> failure.ifPresentOrElse(
                         cause -> LOG.warn(
                                 "Failed to transfer leadership: group={} node={} error={}",
@@ -73,110 +73,112 @@ final class Membership {
     }
 
     /** Returns the eligible, responsive follower with the most complete log. */
-    private Optional<String> successor(RaftServer.Division division, Predicate<String> to) {
-        long silent = 2 * properties.election().timeoutMax().toMillis();
+    private Optional<String> findSuccessor(RaftServer.Division division, Predicate<String> to) {
+        long maxSilenceMillis = 2 * properties.election().timeoutMax().toMillis();
         return Replicas.followers(division).stream()
-                .filter(follower -> follower.silentMillis() <= silent && to.test(follower.replica()))
+                .filter(follower -> follower.millisSinceResponse() <= maxSilenceMillis && to.test(follower.replica()))
                 .max(Comparator.comparingLong(Replicas.Follower::matchIndex))
                 .map(Replicas.Follower::replica);
     }
 
     /** Implements {@link io.assent.coordinator.leader.Log#settle}. */
-    CompletableFuture<Members> settle(GroupLog log, String node, @Nullable String replica) {
+    CompletableFuture<Members> reconcile(GroupLog log, String node, @Nullable String replica) {
         RaftServer.Division division = log.division();
         if (division == null || !division.getInfo().isLeader()) {
             return CompletableFuture.completedFuture(new Members(new TreeSet<>(), "this node does not lead the group"));
         }
         RaftServer server = division.getRaftServer();
         List<RaftPeer> members = List.copyOf(division.getRaftConf().getCurrentPeers());
-        Optional<RaftPeer> present = members.stream()
+        Optional<RaftPeer> existing = members.stream()
                 .filter(peer -> ReplicaId.nodeOf(peer.getId().toString()).equals(node))
                 .findFirst();
         String obstacle;
-        if (present.isEmpty()) {
-            return replica == null ? settled(members) : admit(server, log, members, node, replica);
-        } else if (present.get().getId().toString().equals(replica)) {
-            return settled(members);
+        if (existing.isEmpty()) {
+            return replica == null ? completed(members) : addReplica(server, log, members, node, replica);
+        } else if (existing.get().getId().toString().equals(replica)) {
+            return completed(members);
         } else if (replica != null) {
-            obstacle = "node " + node + " has the replica " + present.get().getId() + ", which must be removed first";
+            obstacle = "node " + node + " has the replica " + existing.get().getId() + ", which must be removed first";
         } else {
-            obstacle = whyNotLost(division, present.get().getId());
+            obstacle = removalBlocker(division, existing.get().getId());
         }
         if (obstacle != null) {
-            return CompletableFuture.completedFuture(standing(members, obstacle));
+            return CompletableFuture.completedFuture(toMembers(members, obstacle));
         }
-        List<RaftPeer> left = new ArrayList<>(members);
-        left.remove(present.get());
-        return change(server, log, members, left);
+        List<RaftPeer> remaining = new ArrayList<>(members);
+        remaining.remove(existing.get());
+        return changeMembers(server, log, members, remaining);
     }
 
-    private CompletableFuture<Members> admit(
+    private CompletableFuture<Members> addReplica(
             RaftServer server, GroupLog log, List<RaftPeer> members, String node, String replica) {
         Optional<Topology.Peer> peer =
                 topology.peer(node).filter(known -> log.group().nodes().contains(node));
         if (peer.isEmpty()) {
-            return CompletableFuture.completedFuture(standing(members, "the group is not assigned to node " + node));
+            return CompletableFuture.completedFuture(toMembers(members, "the group is not assigned to node " + node));
         }
-        if (!ReplicaId.isAnotherOf(node, replica)) {
+        if (!ReplicaId.isGeneratedFor(node, replica)) {
             return CompletableFuture.completedFuture(
-                    standing(
+                    toMembers(
                             members,
                             replica
                                     + " was removed from the group and cannot rejoin; the node must join as a new replica with an empty data directory"));
         }
-        List<RaftPeer> grown = new ArrayList<>(members);
-        grown.add(peer.get().replica(replica));
-        return change(server, log, members, grown);
+        List<RaftPeer> extended = new ArrayList<>(members);
+        extended.add(peer.get().replica(replica));
+        return changeMembers(server, log, members, extended);
     }
 
     /** Returns the reason why a replica cannot be considered lost, or null if it has been unreachable long enough. */
-    private static @Nullable String whyNotLost(RaftServer.Division division, RaftPeerId replica) {
+    private static @Nullable String removalBlocker(RaftServer.Division division, RaftPeerId replica) {
         if (division.getId().equals(replica)) {
             return replica + " leads the group";
         }
         return Replicas.followers(division).stream()
                         .anyMatch(follower -> follower.replica().equals(replica.toString())
-                                && follower.silentMillis() >= LOST_AFTER_MILLIS)
+                                && follower.millisSinceResponse() >= LOST_AFTER_MILLIS)
                 ? null
                 : replica + " has responded within the last " + LOST_AFTER_MILLIS / 1_000 + " s";
     }
 
-    private CompletableFuture<Members> change(RaftServer server, GroupLog log, List<RaftPeer> from, List<RaftPeer> to) {
+    private CompletableFuture<Members> changeMembers(
+            RaftServer server, GroupLog log, List<RaftPeer> from, List<RaftPeer> to) {
         int group = log.group().number();
-        LOG.info("Changing membership: group={} from={} to={}", group, names(from), names(to));
+        LOG.info("Changing membership: group={} from={} to={}", group, replicaIds(from), replicaIds(to));
         var change = SetConfigurationRequest.Arguments.newBuilder()
                 .setServersInCurrentConf(from)
                 .setServersInNewConf(to)
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                 .build();
         var request = new SetConfigurationRequest(ClientId.randomId(), server.getId(), log.id(), 0, change);
-        return EngineCall.failureOf(() -> server.setConfigurationAsync(request))
-                .thenApply(failure -> changed(group, from, to, failure))
-                .completeOnTimeout(standing(from, UNDER_WAY), PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        return RatisCall.failureOf(() -> server.setConfigurationAsync(request))
+                .thenApply(failure -> toChangeResult(group, from, to, failure))
+                .completeOnTimeout(toMembers(from, CHANGE_IN_PROGRESS), CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private static Members changed(int group, List<RaftPeer> from, List<RaftPeer> to, Optional<Throwable> failure) {
+    private static Members toChangeResult(
+            int group, List<RaftPeer> from, List<RaftPeer> to, Optional<Throwable> failure) {
         if (failure.isEmpty()) {
-            LOG.info("Membership changed: group={} replicas={}", group, names(to));
-            return standing(to, null);
+            LOG.info("Membership changed: group={} replicas={}", group, replicaIds(to));
+            return toMembers(to, null);
         }
         if (failure.get() instanceof ReconfigurationInProgressException) {
-            return standing(from, UNDER_WAY);
+            return toMembers(from, CHANGE_IN_PROGRESS);
         }
         String cause = failure.get().toString();
-        LOG.warn("Failed to change membership: group={} to={} error={}", group, names(to), cause);
-        return standing(from, "the membership change failed: " + cause);
+        LOG.warn("Failed to change membership: group={} to={} error={}", group, replicaIds(to), cause);
+        return toMembers(from, "the membership change failed: " + cause);
     }
 
-    private static CompletableFuture<Members> settled(List<RaftPeer> members) {
-        return CompletableFuture.completedFuture(standing(members, null));
+    private static CompletableFuture<Members> completed(List<RaftPeer> members) {
+        return CompletableFuture.completedFuture(toMembers(members, null));
     }
 
-    private static Members standing(List<RaftPeer> members, @Nullable String obstacle) {
-        return new Members(names(members), obstacle);
+    private static Members toMembers(List<RaftPeer> members, @Nullable String obstacle) {
+        return new Members(replicaIds(members), obstacle);
     }
 
-    private static SortedSet<String> names(List<RaftPeer> members) {
+    private static SortedSet<String> replicaIds(List<RaftPeer> members) {
         return members.stream().map(peer -> peer.getId().toString()).collect(Collectors.toCollection(TreeSet::new));
     }
 }

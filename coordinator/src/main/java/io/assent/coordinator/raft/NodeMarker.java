@@ -24,23 +24,23 @@ import org.jspecify.annotations.Nullable;
  * @param replica the member id of this node's replica in each of its groups
  * @param groups the groups that have data, each with the nodes on which it was created; the set of nodes is empty if it
  *     was not recorded
- * @param entering whether the replica has yet to join any group; if so, it has made no promises and its data may be
+ * @param joining whether the replica has yet to join any group; if so, it has made no promises and its data may be
  *     missing
  */
-record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> groups, boolean entering) {
+record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> groups, boolean joining) {
 
     /** The first format, which older versions can read. Written whenever the replica id equals the node id. */
-    private static final String PLAIN = "1";
+    private static final String FORMAT_WITHOUT_REPLICA = "1";
 
-    private static final String WITH_REPLICA = "2";
+    private static final String FORMAT_WITH_REPLICA = "2";
 
     NodeMarker {
         groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     }
 
     /** Returns the path of the marker: the configured location if there is one, else a file in the data directory. */
-    static Path file(Path dataDir, @Nullable Path elsewhere) {
-        return elsewhere == null ? dataDir.resolve("node") : elsewhere;
+    static Path file(Path dataDir, @Nullable Path configuredPath) {
+        return configuredPath == null ? dataDir.resolve("node") : configuredPath;
     }
 
     /**
@@ -57,8 +57,8 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
         try (Reader reader = Files.newBufferedReader(file)) {
             content.load(reader);
         }
-        String format = content.getProperty("format", PLAIN);
-        if (!format.equals(PLAIN) && !format.equals(WITH_REPLICA)) {
+        String format = content.getProperty("format", FORMAT_WITHOUT_REPLICA);
+        if (!format.equals(FORMAT_WITHOUT_REPLICA) && !format.equals(FORMAT_WITH_REPLICA)) {
             throw new StartupRefusedException(
                     "The file " + file + " has format " + format + ", which this version does not support.",
                     "Run the version that wrote it, or a newer one.");
@@ -81,17 +81,17 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
     /** Writes the marker and syncs it to disk. */
     void write(Path file) throws IOException {
         Files.createDirectories(file.toAbsolutePath().getParent());
-        boolean plain = replica.equals(node);
+        boolean originalReplica = replica.equals(node);
         List<String> lines = new ArrayList<>();
         lines.add("# Identifies this node's data. Check the node's log before you change or delete anything.");
-        lines.add("format=" + (plain ? PLAIN : WITH_REPLICA));
+        lines.add("format=" + (originalReplica ? FORMAT_WITHOUT_REPLICA : FORMAT_WITH_REPLICA));
         lines.add("node=" + node);
-        if (!plain) {
+        if (!originalReplica) {
             lines.add("replica=" + replica);
         }
         lines.add("groups=" + groups.keySet().stream().map(String::valueOf).collect(Collectors.joining(",")));
         groups.forEach((group, nodes) -> lines.add("nodes." + group + "=" + String.join(",", new TreeSet<>(nodes))));
-        if (entering) {
+        if (joining) {
             lines.add("entering=true");
         }
         DurableFiles.write(file, String.join("\n", lines) + "\n");

@@ -35,7 +35,7 @@ final class PendingBatch {
     private final BatchId id;
     private final long term;
     private final List<LogRecord> records;
-    private final long since;
+    private final long createdAtNanos;
     private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.QUEUED);
 
     /**
@@ -43,14 +43,14 @@ final class PendingBatch {
      *
      * @param number the batch number written to the entry; unique within the group for this run of the node
      * @param term the term of the leader that wrote the records
-     * @param since the {@link System#nanoTime} at which the batch arrived
+     * @param createdAtNanos the {@link System#nanoTime} at which the batch arrived
      */
-    PendingBatch(long number, BatchId id, long term, List<LogRecord> records, long since) {
+    PendingBatch(long number, BatchId id, long term, List<LogRecord> records, long createdAtNanos) {
         this.number = number;
         this.id = id;
         this.term = term;
         this.records = List.copyOf(records);
-        this.since = since;
+        this.createdAtNanos = createdAtNanos;
     }
 
     long number() {
@@ -69,28 +69,28 @@ final class PendingBatch {
         return records;
     }
 
-    long since() {
-        return since;
+    long createdAtNanos() {
+        return createdAtNanos;
     }
 
     /** Marks the batch as submitted. Returns false if it has been abandoned. */
-    boolean submit() {
+    boolean markSubmitted() {
         return stage.compareAndSet(Stage.QUEUED, Stage.SUBMITTED);
     }
 
     /** Marks the batch as appended. Returns false if it has been abandoned, in which case it must not be appended. */
-    boolean append() {
+    boolean markAppended() {
         return stage.compareAndSet(Stage.SUBMITTED, Stage.APPENDED);
     }
 
     /** Settles the batch as applied. Returns false if a result has already been reported. */
-    boolean apply() {
+    boolean markApplied() {
         return stage.getAndSet(Stage.SETTLED) != Stage.SETTLED;
     }
 
     /** Abandons the batch and returns the result to report, or null if a result has already been reported. */
     @Nullable
-    Verdict giveUp() {
+    Verdict abandon() {
         return switch (stage.getAndSet(Stage.SETTLED)) {
             case QUEUED, SUBMITTED -> Verdict.REFUSED;
             case APPENDED -> Verdict.UNKNOWN;

@@ -29,27 +29,27 @@ import org.slf4j.LoggerFactory;
 public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
-    private static final long WATCH_MILLIS = 100;
+    private static final long CHECK_INTERVAL_MILLIS = 100;
     private static final long TRANSFER_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Topology topology;
     private final LogProperties properties;
-    private final ProcessEnd end;
+    private final ProcessEnd processEnd;
     private final @Nullable Tls tls;
     private final List<GroupLog> groups;
-    private final OwnReplica own;
+    private final LocalReplica localReplica;
     private final Membership membership;
     private final DiskSpace space;
     /** Has one thread per periodic task, so that a task that blocks on Ratis does not delay the others. */
-    private final ScheduledExecutorService watch = Executors.newScheduledThreadPool(
+    private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(
             3, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
 
-    private final AtomicBoolean dead = new AtomicBoolean();
+    private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable DataDirectory directory;
     private volatile @Nullable RaftServer server;
     /**
-     * The {@link System#nanoTime} of the last attempt to transfer leadership, or 0. Used only by {@link #watchNode}.
+     * The {@link System#nanoTime} of the last attempt to transfer leadership, or 0. Used only by {@link #checkNode}.
      */
     private long transferredAt;
 
@@ -59,15 +59,19 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
      * @param tls this node's certificate and the cluster's authority, or {@code null} to replicate without TLS
      */
     public RaftNode(
-            Topology topology, LogProperties properties, ProcessEnd end, MeterRegistry meters, @Nullable Tls tls) {
+            Topology topology,
+            LogProperties properties,
+            ProcessEnd processEnd,
+            MeterRegistry meters,
+            @Nullable Tls tls) {
         this.topology = topology;
         this.properties = properties;
-        this.end = end;
+        this.processEnd = processEnd;
         this.tls = tls;
-        this.own = OwnReplica.of(topology, properties.marker());
+        this.localReplica = LocalReplica.of(topology, properties.marker());
         this.membership = new Membership(topology, properties);
         this.space = new DiskSpace(topology.dataDir(), properties.space());
-        LogEntry.Origin origin = new LogEntry.Origin(own.id(), new SecureRandom().nextLong());
+        LogEntry.Origin origin = new LogEntry.Origin(localReplica.id(), new SecureRandom().nextLong());
         this.groups = topology.hosted()
                 .sorted(Comparator.comparingInt(Topology.Group::number))
                 .map(group -> new GroupLog(group, origin, properties.append(), this, membership, meters))
@@ -84,19 +88,19 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
      * removed from them before {@link #start}.
      */
     public boolean enters() {
-        return own.enters();
+        return localReplica.joins();
     }
 
     /**
      * Returns whether this node has no data and restores its groups from backups. If so, no other node may be running.
      */
     public boolean restores() {
-        return own.restores();
+        return localReplica.restores();
     }
 
     /** Returns whether logs existed before {@link #start}. A node without them is new or has lost its data. */
     public boolean hasData() {
-        return own.hasData();
+        return localReplica.hasData();
     }
 
     /** Returns the started groups of which this replica is not a member, according to its local state. */
@@ -115,16 +119,17 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     public void start() {
         boolean started = false;
         try {
-            directory = DataDirectory.open(topology, own, properties.marker());
+            directory = DataDirectory.open(topology, localReplica, properties.marker());
             checkSpace();
-            EngineStart start = new EngineStart(topology, own, properties, tls, this::engineCrashed);
+            RaftServerStarter start =
+                    new RaftServerStarter(topology, localReplica, properties, tls, this::onEngineCrash);
             server = start.run(directory, groups);
-            directory.mark();
-            watch(this::watchGroups, Duration.ofMillis(WATCH_MILLIS));
-            watch(this::watchNode, properties.space().checkInterval());
+            directory.updateMarker();
+            schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
+            schedule(this::checkNode, properties.space().checkInterval());
             if (properties.snapshot().interval().isPositive()) {
-                watch(
-                        () -> groups.forEach(Snapshots::takeInTime),
+                schedule(
+                        () -> groups.forEach(Snapshots::takeScheduled),
                         properties.snapshot().interval());
             }
             started = true;
@@ -138,7 +143,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private void checkSpace() {
         DiskSpace.Level level;
         try {
-            level = space.look();
+            level = space.check();
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "Failed to determine the free space of " + topology.dataDir() + ".", "Check the volume.", e);
@@ -149,12 +154,12 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                     "Free disk space until at least " + properties.space().low().toBytes()
                             + " bytes are available. Do not delete anything in the data directory.");
         }
-        groups.forEach(group -> group.accept(level == DiskSpace.Level.AMPLE));
+        groups.forEach(group -> group.setAccepting(level == DiskSpace.Level.AMPLE));
     }
 
-    private void watch(Runnable task, Duration interval) {
+    private void schedule(Runnable task, Duration interval) {
         long nanos = interval.toNanos();
-        var unused = watch.scheduleWithFixedDelay(
+        var unused = scheduler.scheduleWithFixedDelay(
                 () -> {
                     try {
                         task.run();
@@ -168,46 +173,48 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 TimeUnit.NANOSECONDS);
     }
 
-    private void watchGroups() {
+    private void checkGroups() {
         long timeout = properties.append().timeout().toNanos();
-        groups.forEach(group -> group.watch(timeout));
+        groups.forEach(group -> group.runChecks(timeout));
     }
 
-    private void watchNode() {
-        RaftServer present = server;
-        if (present != null && present.getLifeCycleState().isClosingOrClosed()) {
+    private void checkNode() {
+        RaftServer current = server;
+        if (current != null && current.getLifeCycleState().isClosingOrClosed()) {
             fail("The Raft server closed unexpectedly.", null);
         }
         for (GroupLog group : groups) {
             RaftServer.Division division = group.division();
             if (division != null && !division.getInfo().isAlive()) {
-                failClosed(group.group().number());
+                failOnClosedGroup(group.group().number());
             }
         }
         try {
-            act(space.look());
+            handleDiskSpace(space.check());
         } catch (IOException e) {
             LOG.error("Failed to determine the free space of {}", topology.dataDir(), e);
         }
     }
 
-    private void act(DiskSpace.Level level) {
-        if (dead.get()) {
+    private void handleDiskSpace(DiskSpace.Level level) {
+        if (failed.get()) {
             return;
         }
-        boolean ample = level == DiskSpace.Level.AMPLE;
-        groups.stream().filter(group -> group.status().accepting() != ample).forEach(group -> {
-            LOG.warn(
-                    ample
-                            ? "Disk space has recovered, accepting writes: group={} directory={}"
-                            : "Disk space is low, rejecting writes: group={} directory={}",
-                    group.group().number(),
-                    topology.dataDir());
-            group.accept(ample);
-        });
+        boolean enoughSpace = level == DiskSpace.Level.AMPLE;
+        groups.stream()
+                .filter(group -> group.status().accepting() != enoughSpace)
+                .forEach(group -> {
+                    LOG.warn(
+                            enoughSpace
+                                    ? "Disk space has recovered, accepting writes: group={} directory={}"
+                                    : "Disk space is low, rejecting writes: group={} directory={}",
+                            group.group().number(),
+                            topology.dataDir());
+                    group.setAccepting(enoughSpace);
+                });
         if (level == DiskSpace.Level.FULL) {
             fail("The disk of " + topology.dataDir() + " is full.", null);
-        } else if (!ample && (transferredAt == 0 || System.nanoTime() - transferredAt > TRANSFER_PAUSE_NANOS)) {
+        } else if (!enoughSpace && (transferredAt == 0 || System.nanoTime() - transferredAt > TRANSFER_PAUSE_NANOS)) {
             transferredAt = System.nanoTime();
             var unused = transferAll();
         }
@@ -233,7 +240,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     private CompletableFuture<Void> transferAll() {
         return CompletableFuture.allOf(groups.stream()
-                .map(group -> membership.transfer(group, any -> true))
+                .map(group -> membership.transferLeadership(group, any -> true))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
@@ -243,7 +250,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
      */
     @Override
     public void close() {
-        if (!dead.get() && !closing.get()) {
+        if (!failed.get() && !closing.get()) {
             handOver();
         }
         closeAbruptly();
@@ -254,7 +261,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         if (!closing.compareAndSet(false, true)) {
             return;
         }
-        watch.shutdownNow();
+        scheduler.shutdownNow();
         groups.forEach(GroupLog::close);
         closeEngine();
         if (directory != null) {
@@ -264,13 +271,13 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     /** Closes the server on a separate thread, because Ratis can wait forever for one of its own threads. */
     private void closeEngine() {
-        RaftServer present = server;
-        if (present == null) {
+        RaftServer current = server;
+        if (current == null) {
             return;
         }
         Thread closer = Thread.ofPlatform().name("assent-log-close").daemon().start(() -> {
             try {
-                present.close();
+                current.close();
             } catch (IOException e) {
                 LOG.warn("Failed to close the Raft server", e);
             }
@@ -291,7 +298,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
      * Fails the node when a Ratis thread dies. No other thread takes over its work, so the node would otherwise keep
      * running in a degraded state without noticing.
      */
-    private void engineCrashed(Thread thread, Throwable failure) {
+    private void onEngineCrash(Thread thread, Throwable failure) {
         if (closing.get()) {
             LOG.debug("Raft thread {} failed during shutdown", thread.getName(), failure);
         } else {
@@ -302,22 +309,22 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     /**
      * Fails the node because Ratis has closed a group. Has no effect while the node is closing, when that is expected.
      */
-    void failClosed(int group) {
+    void failOnClosedGroup(int group) {
         fail(
                 "The Raft server closed group " + group + ". This happens when the other nodes have removed replica "
-                        + own.id() + " from the group.",
+                        + localReplica.id() + " from the group.",
                 null);
     }
 
     /** Terminates the node after a fatal failure of the log or a group's runtime, so that another node can lead. */
     public void fail(String reason, @Nullable Throwable cause) {
-        if (closing.get() || !dead.compareAndSet(false, true)) {
+        if (closing.get() || !failed.compareAndSet(false, true)) {
             return;
         }
-        if (space.release()) {
+        if (space.releaseBallast()) {
             LOG.error("Deleted the ballast file so that the Raft vote can still be persisted");
         }
-        groups.forEach(group -> group.accept(false));
-        end.because(reason, cause);
+        groups.forEach(group -> group.setAccepting(false));
+        processEnd.because(reason, cause);
     }
 }

@@ -13,7 +13,7 @@ import java.util.HexFormat;
 final class ReplicaId {
 
     /** The separator before the suffix. It cannot occur in a node id. */
-    private static final char MARK = '~';
+    private static final char SEPARATOR = '~';
 
     private static final int RANDOM_BYTES = 5;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -21,21 +21,21 @@ final class ReplicaId {
     private ReplicaId() {}
 
     /** Generates an id for a new replica on the given node. */
-    static String anotherOf(String node) {
+    static String generate(String node) {
         byte[] random = new byte[RANDOM_BYTES];
         RANDOM.nextBytes(random);
-        return node + MARK + HexFormat.of().formatHex(random);
+        return node + SEPARATOR + HexFormat.of().formatHex(random);
     }
 
     /** Returns the id of the node that hosts a replica. */
     static String nodeOf(String replica) {
-        int mark = replica.indexOf(MARK);
-        return mark < 0 ? replica : replica.substring(0, mark);
+        int separator = replica.indexOf(SEPARATOR);
+        return separator < 0 ? replica : replica.substring(0, separator);
     }
 
-    /** Returns whether an id has the form that {@link #anotherOf} generates for the given node. */
-    static boolean isAnotherOf(String node, String replica) {
-        return replica.matches("[A-Za-z0-9._-]{1,64}" + MARK + "[0-9a-f]{" + 2 * RANDOM_BYTES + "}")
+    /** Returns whether an id has the form that {@link #generate} generates for the given node. */
+    static boolean isGeneratedFor(String node, String replica) {
+        return replica.matches("[A-Za-z0-9._-]{1,64}" + SEPARATOR + "[0-9a-f]{" + 2 * RANDOM_BYTES + "}")
                 && nodeOf(replica).equals(node);
     }
 }

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 final class Replicas {
 
     /** A follower that has not responded for longer than this is reported as {@code UNKNOWN}. */
-    private static final long SILENT_MILLIS = 5_000;
+    private static final long UNRESPONSIVE_MILLIS = 5_000;
 
     private Replicas() {}
 
     /** The status of a follower as seen by its leader. */
-    record Follower(String replica, long silentMillis, long matchIndex) {}
+    record Follower(String replica, long millisSinceResponse, long matchIndex) {}
 
     static List<Replica> of(Topology.Group group, String self, RaftServer.@Nullable Division division) {
         return group.nodes().stream()
@@ -44,10 +44,11 @@ final class Replicas {
             if (self.equals(id)) {
                 return new Replica(node, id, Role.LEADER, last, 0L);
             }
-            for (Follower seen : followers(division)) {
-                if (seen.replica().equals(id)) {
-                    Role role = seen.silentMillis() > SILENT_MILLIS ? Role.UNKNOWN : Role.FOLLOWER;
-                    return new Replica(node, id, role, seen.matchIndex(), Math.max(0, last - seen.matchIndex()));
+            for (Follower follower : followers(division)) {
+                if (follower.replica().equals(id)) {
+                    Role role = follower.millisSinceResponse() > UNRESPONSIVE_MILLIS ? Role.UNKNOWN : Role.FOLLOWER;
+                    return new Replica(
+                            node, id, role, follower.matchIndex(), Math.max(0, last - follower.matchIndex()));
                 }
             }
         } else if (node.equals(ReplicaId.nodeOf(self))) {
@@ -60,20 +61,20 @@ final class Replicas {
 
     /** Returns the followers of this replica, or an empty list if it is not the leader. */
     static List<Follower> followers(RaftServer.Division division) {
-        List<ServerRpcProto> answers;
+        List<ServerRpcProto> rpcInfos;
         try {
-            answers = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+            rpcInfos = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         } catch (IllegalStateException e) {
             return List.of(); // The leader is stepping down: Ratis throws if the term has changed.
         }
-        long[] matches = Optional.ofNullable(division.getInfo().getFollowerMatchIndices())
+        long[] matchIndexes = Optional.ofNullable(division.getInfo().getFollowerMatchIndices())
                 .orElse(new long[0]);
         // Both lists follow the order of the leader's senders. Their sizes differ if that changed between the reads.
-        return IntStream.range(0, Math.min(answers.size(), matches.length))
+        return IntStream.range(0, Math.min(rpcInfos.size(), matchIndexes.length))
                 .mapToObj(i -> new Follower(
-                        answers.get(i).getId().getId().toStringUtf8(),
-                        answers.get(i).getLastRpcElapsedTimeMs(),
-                        matches[i]))
+                        rpcInfos.get(i).getId().getId().toStringUtf8(),
+                        rpcInfos.get(i).getLastRpcElapsedTimeMs(),
+                        matchIndexes[i]))
                 .toList();
     }
 }

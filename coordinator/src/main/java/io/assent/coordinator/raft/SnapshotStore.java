@@ -45,7 +45,7 @@ final class SnapshotStore {
     }
 
     /** Returns the storage object that Ratis uses. */
-    StateMachineStorage engineView() {
+    StateMachineStorage ratisStorage() {
         return storage;
     }
 
@@ -65,22 +65,22 @@ final class SnapshotStore {
      * Writes a snapshot durably. Once this method returns, the log up to the snapshot may be purged.
      *
      * @param state the state, which must not change during the call
-     * @param at the last entry that the snapshot includes
+     * @param position the last entry that the snapshot includes
      */
-    void write(GroupState state, TermIndex at) throws IOException {
+    void write(GroupState state, TermIndex position) throws IOException {
         Path directory = temporaryDirectory();
         Files.createDirectories(directory);
-        checkRoom(directory);
-        Path part = directory.resolve("snapshot.part");
+        checkFreeSpace(directory);
+        Path partialFile = directory.resolve("snapshot.part");
         try {
-            MD5Hash sum = encode(state, part);
-            File file = storage.getSnapshotFile(at.getTerm(), at.getIndex());
+            MD5Hash checksum = encode(state, partialFile);
+            File file = storage.getSnapshotFile(position.getTerm(), position.getIndex());
             // Write the checksum first: after a crash here, a snapshot without one would not be trusted.
-            MD5FileUtil.saveMD5File(file, sum);
-            DurableFiles.moveInto(part, file.toPath());
-            storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), sum), at));
+            MD5FileUtil.saveMD5File(file, checksum);
+            DurableFiles.moveInto(partialFile, file.toPath());
+            storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), checksum), position));
         } finally {
-            Files.deleteIfExists(part);
+            Files.deleteIfExists(partialFile);
         }
     }
 
@@ -100,7 +100,7 @@ final class SnapshotStore {
     }
 
     /** Requires free space of twice the previous snapshot's size, so that a snapshot does not fill the disk. */
-    private void checkRoom(Path directory) throws IOException {
+    private void checkFreeSpace(Path directory) throws IOException {
         SingleFileSnapshotInfo last = latest();
         long needed = last == null ? 0 : 2 * last.getFile().getFileSize();
         long free = Files.getFileStore(directory).getUsableSpace();
@@ -126,10 +126,10 @@ final class SnapshotStore {
         } catch (IOException | RuntimeException e) {
             throw new IOException("The snapshot " + file + " cannot be read", e);
         }
-        MD5Hash sum = MD5Hash.newInstance(digest.digest());
-        if (!sum.equals(expected)) {
+        MD5Hash checksum = MD5Hash.newInstance(digest.digest());
+        if (!checksum.equals(expected)) {
             throw new IOException(
-                    "The snapshot " + file + " does not match its checksum: " + sum + " instead of " + expected);
+                    "The snapshot " + file + " does not match its checksum: " + checksum + " instead of " + expected);
         }
         return state;
     }
@@ -138,7 +138,7 @@ final class SnapshotStore {
      * Syncs the files of a snapshot received from the leader. Ratis does not sync them, yet discards the log that the
      * snapshot replaces as soon as it has moved them into place.
      */
-    void forceReceived() throws IOException {
+    void syncReceived() throws IOException {
         DurableFiles.forceTree(temporaryDirectory());
     }
 

@@ -27,7 +27,7 @@ final class Snapshots {
     private Snapshots() {}
 
     /** Triggers a scheduled snapshot, which keeps the replay after a restart short. A failure is only logged. */
-    static void takeInTime(GroupLog group) {
+    static void takeScheduled(GroupLog group) {
         int number = group.group().number();
         var unused = take(group)
                 .thenAccept(failure ->
@@ -57,7 +57,7 @@ final class Snapshots {
     }
 
     private static CompletableFuture<Optional<Throwable>> take(GroupLog group) {
-        return EngineCall.failureOf(() -> {
+        return RatisCall.failureOf(() -> {
             RaftServer server = Objects.requireNonNull(group.division(), "The group is not open")
                     .getRaftServer();
             return server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(

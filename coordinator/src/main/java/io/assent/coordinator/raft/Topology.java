@@ -72,7 +72,7 @@ public record Topology(
     }
 
     /** Returns the peer that represents this node. */
-    Peer own() {
+    Peer localPeer() {
         return peer(self).orElseThrow();
     }
 

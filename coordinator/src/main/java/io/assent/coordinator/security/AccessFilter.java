@@ -35,40 +35,41 @@ final class AccessFilter extends OncePerRequestFilter {
 
     private final Callers callers;
     private final @Nullable LocalHosts localHosts;
-    private final HandlerExceptionResolver problems;
+    private final HandlerExceptionResolver exceptionResolver;
 
     AccessFilter(
             Callers callers,
             SecurityProperties properties,
             LocalHosts localHosts,
-            @Qualifier("handlerExceptionResolver") HandlerExceptionResolver problems) {
+            @Qualifier("handlerExceptionResolver") HandlerExceptionResolver exceptionResolver) {
         this.callers = callers;
-        this.localHosts = callers.needSecret() || properties.open() ? null : localHosts;
-        this.problems = problems;
+        this.localHosts = callers.requiresAuthentication() || properties.open() ? null : localHosts;
+        this.exceptionResolver = exceptionResolver;
     }
 
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
-        HttpServletRequest admitted = request;
+        HttpServletRequest effectiveRequest = request;
         try {
-            Caller caller = admit(request);
-            caller.sends(request);
+            Caller caller = authorize(request);
+            caller.attachTo(request);
             if (caller.name() != null) {
                 response.setHeader(Headers.CALLER, caller.name());
-                admitted = isKnownByCertificate(request) ? vouched(request, caller.name()) : request;
+                effectiveRequest =
+                        isAuthenticatedByCertificate(request) ? withNodeCredentials(request, caller.name()) : request;
             }
-        } catch (RuntimeException refusal) {
-            if (refusal instanceof AccessRefusedException e && e.type() == ProblemType.UNAUTHENTICATED) {
+        } catch (RuntimeException rejection) {
+            if (rejection instanceof AccessRefusedException e && e.type() == ProblemType.UNAUTHENTICATED) {
                 response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
             }
-            problems.resolveException(request, response, null, refusal);
+            exceptionResolver.resolveException(request, response, null, rejection);
             return;
         }
-        chain.doFilter(admitted, response);
+        chain.doFilter(effectiveRequest, response);
     }
 
-    private static boolean isKnownByCertificate(HttpServletRequest request) {
+    private static boolean isAuthenticatedByCertificate(HttpServletRequest request) {
         return request.getHeader(HttpHeaders.AUTHORIZATION) == null;
     }
 
@@ -76,7 +77,7 @@ final class AccessFilter extends OncePerRequestFilter {
      * Wraps a request that was authenticated by certificate so that it can be forwarded. The next node does not see the
      * certificate, so the wrapper supplies this node's credential and the name of the client.
      */
-    private HttpServletRequest vouched(HttpServletRequest request, String name) {
+    private HttpServletRequest withNodeCredentials(HttpServletRequest request, String name) {
         return callers.nodeAuthorization()
                 .<HttpServletRequest>map(authorization -> new HttpServletRequestWrapper(request) {
                     @Override
@@ -92,36 +93,36 @@ final class AccessFilter extends OncePerRequestFilter {
     private @Nullable Caller identify(HttpServletRequest request) {
         String authorization = request.getHeader(HttpHeaders.AUTHORIZATION);
         if (authorization == null
-                && callers.needSecret()
+                && callers.requiresAuthentication()
                 && request.getAttribute(CERTIFICATES) instanceof X509Certificate[] chain
                 && chain.length > 0) {
-            return callers.withCertificate(chain[0]);
+            return callers.identifyByCertificate(chain[0]);
         }
         Caller caller = callers.identify(authorization);
         String name = request.getHeader(Headers.CALLER);
         if (name == null || caller == null || request.getHeader(Headers.FORWARDED) == null || !caller.is(Role.NODE)) {
             return caller;
         }
-        Caller named = callers.named(name);
+        Caller forwardedCaller = callers.findByName(name);
         // A caller with all permissions keeps them if it names a client that is unknown on this node.
-        return named == null && caller.mayDoEverything() ? caller : named;
+        return forwardedCaller == null && caller.hasAllPermissions() ? caller : forwardedCaller;
     }
 
-    private Caller admit(HttpServletRequest request) {
+    private Caller authorize(HttpServletRequest request) {
         if (localHosts != null) {
             localHosts.require(request);
         }
         Caller caller = identify(request);
-        if (caller != null && caller.mayDoEverything()) {
+        if (caller != null && caller.hasAllPermissions()) {
             return caller; // The common case, which needs no path parsing.
         }
         PathContainer path = ServletRequestPathUtils.parse(request).pathWithinApplication();
-        if (caller == null && !AccessRules.isOpen(request.getMethod(), path)) {
+        if (caller == null && !AccessRules.isPublic(request.getMethod(), path)) {
             throw AccessRefusedException.unauthenticated(
                     "This coordinator requires authentication. Send \"Authorization: Bearer <secret>\" with the coordinators' assent.security.secret or the secret of a client in assent.security.clients.");
         }
         if (caller == null) {
-            return Caller.STRANGER;
+            return Caller.ANONYMOUS;
         }
         AccessRules.require(caller, request.getMethod(), path);
         return caller;

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 /** Thrown when a caller is not authenticated or lacks a permission. The message states what is required. */
 public final class AccessRefusedException extends RuntimeException {
 
-    private static final int LONGEST_SHOWN = 64;
+    private static final int MAX_DISPLAYED_ID_LENGTH = 64;
 
     private final ProblemType type;
 
@@ -30,21 +30,24 @@ public final class AccessRefusedException extends RuntimeException {
         return new AccessRefusedException(ProblemType.FORBIDDEN, message);
     }
 
-    static AccessRefusedException ofRoles(Caller caller, String what, Collection<Role> needed) {
+    static AccessRefusedException ofRoles(Caller caller, String route, Collection<Role> needed) {
         String missing = needed.isEmpty()
                 ? "the shared secret (assent.security.secret), because no role grants access"
                 : new TreeSet<>(needed).stream().map(Role::name).collect(Collectors.joining(" or ", "the role ", ""));
         return new AccessRefusedException(
                 ProblemType.FORBIDDEN,
-                "The client \"" + caller.description() + "\" is not permitted to " + what + ": it needs " + missing
+                "The client \"" + caller.description() + "\" is not permitted to " + route + ": it needs " + missing
                         + ". Roles are configured in assent.security.clients on every coordinator.");
     }
 
     static AccessRefusedException ofParticipant(Caller caller, String participant) {
-        String shown = participant.length() <= LONGEST_SHOWN ? participant : participant.substring(0, LONGEST_SHOWN);
+        String displayedId = participant.length() <= MAX_DISPLAYED_ID_LENGTH
+                ? participant
+                : participant.substring(0, MAX_DISPLAYED_ID_LENGTH);
         return new AccessRefusedException(
                 ProblemType.FORBIDDEN,
-                "The client \"" + caller.description() + "\" is not permitted to act for the participant \"" + shown
+                "The client \"" + caller.description() + "\" is not permitted to act for the participant \""
+                        + displayedId
                         + "\". Add the ID to the client's participants in assent.security.clients on every coordinator.");
     }
 }

@@ -31,10 +31,10 @@ public final class AccessRules {
     private static final String ACCEPTOR = "/v1/acceptor";
 
     /** Restricts a route to holders of the shared secret. Used for routes that expose or modify the process itself. */
-    private static final Role[] NO_CLIENT = {};
+    private static final Role[] SHARED_SECRET_ONLY = {};
 
     /** The rules for all routes. The first match applies. */
-    private static final List<Rule> TABLE = List.of(
+    private static final List<Rule> RULES = List.of(
             rule(POST, "/v1/transactions", INITIATOR),
             rule(POST, "/v1/transactions/{id}/commit", INITIATOR),
             rule(POST, "/v1/transactions/{id}/abort", INITIATOR),
@@ -50,7 +50,7 @@ public final class AccessRules {
             rule(GET, "/v1/participants", OPERATOR, VIEWER),
             rule(GET, "/v1/cluster", Role.values()),
             rule(GET, "/v1/cluster/slots", Role.values()),
-            open("/v1/keys"),
+            publicRoute("/v1/keys"),
             rule(POST, "/v1/cluster/groups/{group}/snapshot", OPERATOR),
             rule(POST, "/v1/cluster/groups/{group}/leader", OPERATOR),
             rule(POST, "/v1/cluster/members", NODE),
@@ -61,22 +61,22 @@ public final class AccessRules {
             rule(POST, ACCEPTOR + "/seals", NODE),
             rule(POST, ACCEPTOR + "/unlearned", NODE),
             rule(POST, ACCEPTOR + "/reports", NODE),
-            open("/actuator/health"),
-            open("/actuator/health/liveness"),
-            open("/actuator/health/readiness"),
+            publicRoute("/actuator/health"),
+            publicRoute("/actuator/health/liveness"),
+            publicRoute("/actuator/health/readiness"),
             rule(GET, "/actuator/health/**", OPERATOR, VIEWER),
             rule(GET, "/actuator/prometheus", OPERATOR, VIEWER),
             rule(GET, "/actuator/metrics/**", OPERATOR, VIEWER),
             rule(GET, "/actuator", OPERATOR, VIEWER),
-            rule(null, "/actuator/**", NO_CLIENT), // A heap dump contains every secret.
-            rule(null, "/error", NO_CLIENT),
-            open("/console/**"),
-            open("/v3/api-docs/**"),
-            open("/v3/api-docs.yaml"),
-            open("/swagger-ui.html"),
-            open("/swagger-ui/**"));
+            rule(null, "/actuator/**", SHARED_SECRET_ONLY), // A heap dump contains every secret.
+            rule(null, "/error", SHARED_SECRET_ONLY),
+            publicRoute("/console/**"),
+            publicRoute("/v3/api-docs/**"),
+            publicRoute("/v3/api-docs.yaml"),
+            publicRoute("/swagger-ui.html"),
+            publicRoute("/swagger-ui/**"));
 
-    private static final Set<String> DOTS = Set.of(".", "..");
+    private static final Set<String> DOT_SEGMENTS = Set.of(".", "..");
 
     private AccessRules() {}
 
@@ -91,25 +91,25 @@ public final class AccessRules {
             PathPattern path,
             @Nullable Set<Role> roles) {
 
-        boolean takes(String given) {
-            return method == null || method.equals(given) || method.equals(GET) && given.equals("HEAD");
+        boolean matchesMethod(String requestMethod) {
+            return method == null || method.equals(requestMethod) || method.equals(GET) && requestMethod.equals("HEAD");
         }
     }
 
     private static Rule rule(@Nullable String method, String path, Role... roles) {
-        Set<Role> enough = EnumSet.noneOf(Role.class);
-        enough.addAll(List.of(roles));
-        return new Rule(method, PathPatternParser.defaultInstance.parse(path), enough);
+        Set<Role> allowedRoles = EnumSet.noneOf(Role.class);
+        allowedRoles.addAll(List.of(roles));
+        return new Rule(method, PathPatternParser.defaultInstance.parse(path), allowedRoles);
     }
 
-    private static Rule open(String path) {
+    private static Rule publicRoute(String path) {
         return new Rule(null, PathPatternParser.defaultInstance.parse(path), null);
     }
 
     /** Returns whether the route is accessible without credentials. */
-    static boolean isOpen(String method, PathContainer path) {
-        Rule found = find(method, path);
-        return found != null && found.roles() == null;
+    static boolean isPublic(String method, PathContainer path) {
+        Rule match = find(method, path);
+        return match != null && match.roles() == null;
     }
 
     /**
@@ -117,18 +117,18 @@ public final class AccessRules {
      * matches no rule, because it can resolve to a different route than its prefix suggests.
      */
     private static @Nullable Rule find(String method, PathContainer path) {
-        for (Rule rule : TABLE) {
-            if (rule.takes(method) && rule.path().matches(path)) {
-                return climbs(path) ? null : rule;
+        for (Rule rule : RULES) {
+            if (rule.matchesMethod(method) && rule.path().matches(path)) {
+                return hasDotSegment(path) ? null : rule;
             }
         }
         return null;
     }
 
-    private static boolean climbs(PathContainer path) {
+    private static boolean hasDotSegment(PathContainer path) {
         return path.elements().stream()
-                .anyMatch(element ->
-                        element instanceof PathContainer.PathSegment segment && DOTS.contains(segment.valueToMatch()));
+                .anyMatch(element -> element instanceof PathContainer.PathSegment segment
+                        && DOT_SEGMENTS.contains(segment.valueToMatch()));
     }
 
     /**
@@ -140,26 +140,26 @@ public final class AccessRules {
      *     clients
      */
     public static void require(Caller caller, String method, PathContainer path) {
-        if (caller.mayDoEverything()) {
+        if (caller.hasAllPermissions()) {
             return;
         }
-        Rule found = find(method, path);
-        if (found == null) {
+        Rule match = find(method, path);
+        if (match == null) {
             throw noRoute(method, path);
         }
-        Set<Role> enough = found.roles();
-        if (enough != null && enough.stream().noneMatch(caller.roles()::contains)) {
-            throw AccessRefusedException.ofRoles(caller, method + " " + found.path(), enough);
+        Set<Role> allowedRoles = match.roles();
+        if (allowedRoles != null && allowedRoles.stream().noneMatch(caller.roles()::contains)) {
+            throw AccessRefusedException.ofRoles(caller, method + " " + match.path(), allowedRoles);
         }
     }
 
     private static ResponseStatusException noRoute(String method, PathContainer path) {
-        List<HttpMethod> others = TABLE.stream()
-                .filter(rule -> rule.path().matches(path) && !rule.takes(method))
+        List<HttpMethod> allowedMethods = RULES.stream()
+                .filter(rule -> rule.path().matches(path) && !rule.matchesMethod(method))
                 .map(rule -> HttpMethod.valueOf(String.valueOf(rule.method())))
                 .toList();
-        return others.isEmpty()
+        return allowedMethods.isEmpty()
                 ? new ResponseStatusException(HttpStatus.NOT_FOUND)
-                : new MethodNotAllowedException(method, others);
+                : new MethodNotAllowedException(method, allowedMethods);
     }
 }

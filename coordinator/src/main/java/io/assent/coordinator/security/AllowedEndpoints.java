@@ -25,10 +25,10 @@ public class AllowedEndpoints {
     private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.0/8", "::1");
 
     /** The maximum number of cached URLs, which equals the default limit on endpoint queues. */
-    private static final int REMEMBERED = 1_024;
+    private static final int MAX_CACHED_URLS = 1_024;
 
     /** The maximum length of a cached URL. Longer URLs are checked every time, which bounds the cache's memory. */
-    private static final int LONGEST_REMEMBERED = 1_024;
+    private static final int MAX_CACHED_URL_LENGTH = 1_024;
 
     /** An IPv6 address or range in brackets, as in a URL. */
     private static final Pattern BRACKETED = Pattern.compile("\\[(.*:.*)]");
@@ -39,7 +39,7 @@ public class AllowedEndpoints {
     private final List<Rule> rules;
 
     /** A cache of accepted URLs. Commits repeat the same few URLs, and the rules never change. */
-    private final Set<String> allowed = ConcurrentHashMap.newKeySet();
+    private final Set<String> allowedUrls = ConcurrentHashMap.newKeySet();
 
     private record Rule(HostRule host, @Nullable Integer port) {
 
@@ -108,44 +108,44 @@ public class AllowedEndpoints {
      * @return the reason for rejecting the URL, or empty if it may be called
      */
     public Optional<Refused> refuses(String url) {
-        if (allowed.contains(url)) {
+        if (allowedUrls.contains(url)) {
             return Optional.empty();
         }
-        Optional<Refused> refused = judge(url);
-        if (refused.isEmpty() && url.length() <= LONGEST_REMEMBERED) {
-            if (allowed.size() >= REMEMBERED) {
-                allowed.clear();
+        Optional<Refused> rejection = evaluate(url);
+        if (rejection.isEmpty() && url.length() <= MAX_CACHED_URL_LENGTH) {
+            if (allowedUrls.size() >= MAX_CACHED_URLS) {
+                allowedUrls.clear();
             }
-            allowed.add(url);
+            allowedUrls.add(url);
         }
-        return refused;
+        return rejection;
     }
 
-    private Optional<Refused> judge(String url) {
+    private Optional<Refused> evaluate(String url) {
         URI uri;
         try {
             uri = new URI(url);
         } catch (URISyntaxException e) {
-            return refused(Refusal.NOT_A_URL, "is not a URL");
+            return reject(Refusal.NOT_A_URL, "is not a URL");
         }
         String host = uri.getHost();
         if (uri.getScheme() == null || host == null || uri.getPort() > 65_535) {
-            return refused(
+            return reject(
                     Refusal.NOT_A_URL,
                     HostNames.underscoreIn(url)
                             .orElse("must be an absolute URL with a host, such as http://127.0.0.1:8091/path"));
         }
         String scheme = uri.getScheme().toLowerCase(Locale.ROOT);
         if (!scheme.equals("http") && !scheme.equals("https")) {
-            return refused(Refusal.NOT_ALLOWED, "must begin with http:// or https://");
+            return reject(Refusal.NOT_ALLOWED, "must begin with http:// or https://");
         }
         if (uri.getRawUserInfo() != null || uri.getRawFragment() != null) {
-            return refused(Refusal.NOT_ALLOWED, "must not contain user info or a fragment");
+            return reject(Refusal.NOT_ALLOWED, "must not contain user info or a fragment");
         }
         int defaultPort = scheme.equals("https") ? 443 : 80;
         return allows(host, uri.getPort() < 0 ? defaultPort : uri.getPort())
                 ? Optional.empty()
-                : refused(
+                : reject(
                         Refusal.NOT_ALLOWED,
                         "names a host that this coordinator may not call; an operator can add it to"
                                 + " assent.delivery.allowed-hosts");
@@ -156,7 +156,7 @@ public class AllowedEndpoints {
         return rules.stream().anyMatch(rule -> rule.allows(name, port));
     }
 
-    private static Optional<Refused> refused(Refusal kind, String sentence) {
+    private static Optional<Refused> reject(Refusal kind, String sentence) {
         return Optional.of(new Refused(kind, sentence));
     }
 }

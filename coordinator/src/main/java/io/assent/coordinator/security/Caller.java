@@ -20,13 +20,13 @@ public record Caller(
         @Nullable Set<String> participants) {
 
     /** Any caller of a node that requires no credentials. Has all permissions. */
-    static final Caller ANYBODY = new Caller(null, "anybody", Set.of(), null);
+    static final Caller UNRESTRICTED = new Caller(null, "anybody", Set.of(), null);
 
     /** Any holder of the shared secret. Has all permissions. */
     static final Caller SHARED = new Caller(null, "anybody with assent.security.secret", Set.of(), null);
 
     /** An unauthenticated caller of a public route. Has no permissions. */
-    static final Caller STRANGER = new Caller(null, "somebody without a secret", Set.of(), Set.of());
+    static final Caller ANONYMOUS = new Caller(null, "somebody without a secret", Set.of(), Set.of());
 
     private static final String ATTRIBUTE = Caller.class.getName();
 
@@ -43,18 +43,18 @@ public record Caller(
         throw new IllegalStateException("The request has no caller because it bypassed AccessFilter");
     }
 
-    void sends(HttpServletRequest request) {
+    void attachTo(HttpServletRequest request) {
         request.setAttribute(ATTRIBUTE, this);
     }
 
-    /** Returns whether this caller has all permissions, as {@link #ANYBODY} and {@link #SHARED} do. */
-    boolean mayDoEverything() {
+    /** Returns whether this caller has all permissions, as {@link #UNRESTRICTED} and {@link #SHARED} do. */
+    boolean hasAllPermissions() {
         return participants == null;
     }
 
     /** Returns whether this caller has the permissions of the given role. */
     public boolean is(Role role) {
-        return mayDoEverything() || roles.contains(role);
+        return hasAllPermissions() || roles.contains(role);
     }
 
     /**

@@ -19,13 +19,13 @@ import org.springframework.boot.ssl.SslBundles;
 public final class Callers {
 
     /** An instance that requires no credentials. */
-    static final Callers ALL = new Callers(null, List.of(), null);
+    static final Callers NO_AUTHENTICATION = new Callers(null, List.of(), null);
 
     private static final Logger LOG = LoggerFactory.getLogger(Callers.class);
 
     private final @Nullable RotatingSecret shared;
     private final List<Client> clients;
-    private final @Nullable JwtCallers tokens;
+    private final @Nullable JwtCallers jwtCallers;
 
     /**
      * A client configured in {@code assent.security.clients}.
@@ -43,10 +43,10 @@ public final class Callers {
         }
     }
 
-    private Callers(@Nullable RotatingSecret shared, List<Client> clients, @Nullable JwtCallers tokens) {
+    private Callers(@Nullable RotatingSecret shared, List<Client> clients, @Nullable JwtCallers jwtCallers) {
         this.shared = shared;
         this.clients = List.copyOf(clients);
-        this.tokens = tokens;
+        this.jwtCallers = jwtCallers;
     }
 
     /**
@@ -89,8 +89,8 @@ public final class Callers {
     }
 
     /** Returns whether callers must authenticate. */
-    boolean needSecret() {
-        return shared != null || !clients.isEmpty() || tokens != null;
+    boolean requiresAuthentication() {
+        return shared != null || !clients.isEmpty() || jwtCallers != null;
     }
 
     /**
@@ -103,42 +103,42 @@ public final class Callers {
      */
     @Nullable
     Caller identify(@Nullable String authorization) {
-        if (!needSecret()) {
-            return Caller.ANYBODY;
+        if (!requiresAuthentication()) {
+            return Caller.UNRESTRICTED;
         }
-        BearerToken offered = BearerToken.fromHeader(authorization);
-        if (offered == null) {
+        BearerToken presented = BearerToken.fromHeader(authorization);
+        if (presented == null) {
             return null;
         }
-        Caller known = identifyBySecret(offered);
-        return known == null && tokens != null && JwtCallers.isToken(offered.text())
-                ? tokens.identify(offered.text())
-                : known;
+        Caller bySecret = identifyBySecret(presented);
+        return bySecret == null && jwtCallers != null && JwtCallers.isToken(presented.text())
+                ? jwtCallers.identify(presented.text())
+                : bySecret;
     }
 
-    private @Nullable Caller identifyBySecret(BearerToken offered) {
-        Caller found = shared != null && shared.accepts(offered) ? Caller.SHARED : null;
+    private @Nullable Caller identifyBySecret(BearerToken presented) {
+        Caller match = shared != null && shared.accepts(presented) ? Caller.SHARED : null;
         for (Client client : clients) {
             for (BearerToken token : client.bearerTokens()) {
-                if (token.matches(offered)) {
+                if (token.matches(presented)) {
                     // Secrets are unique at startup, but a reloaded file can introduce a duplicate.
-                    if (found != null && !found.equals(client.caller())) {
+                    if (match != null && !match.equals(client.caller())) {
                         LOG.warn(
                                 "Rejected a secret that two clients share: {}, {}",
-                                found.description(),
+                                match.description(),
                                 client.caller().description());
                         return null;
                     }
-                    found = client.caller();
+                    match = client.caller();
                 }
             }
         }
-        return found;
+        return match;
     }
 
     /** Returns the client with the subject of a certificate that TLS has already verified, or {@code null}. */
     @Nullable
-    Caller withCertificate(X509Certificate certificate) {
+    Caller identifyByCertificate(X509Certificate certificate) {
         X500Principal subject = certificate.getSubjectX500Principal();
         return clients.stream()
                 .filter(client -> subject.equals(client.certificate()))
@@ -149,7 +149,7 @@ public final class Callers {
 
     /** Returns the configured client with the name given in a forwarded request, or {@code null} if there is none. */
     @Nullable
-    Caller named(String name) {
+    Caller findByName(String name) {
         return clients.stream()
                 .map(Client::caller)
                 .filter(caller -> name.equals(caller.name()))
@@ -171,9 +171,9 @@ public final class Callers {
     }
 
     /** Returns whether a caller with limited permissions can make this node send a request to an endpoint. */
-    boolean limitedCallersNameEndpoints() {
+    boolean limitedCallersCanNameEndpoints() {
         Stream<Role> ofClients = clients.stream().flatMap(client -> client.caller().roles().stream());
-        return Stream.concat(ofClients, tokens == null ? Stream.empty() : tokens.possibleRoles().stream())
+        return Stream.concat(ofClients, jwtCallers == null ? Stream.empty() : jwtCallers.possibleRoles().stream())
                 .anyMatch(role -> role != Role.OPERATOR && role != Role.VIEWER);
     }
 

@@ -20,83 +20,84 @@ final class ClientReader {
 
     private ClientReader() {}
 
-    static List<Callers.Client> read(List<SecurityProperties.Client> given, LongSupplier nanos) {
+    static List<Callers.Client> read(List<SecurityProperties.Client> configured, LongSupplier nanos) {
         List<Callers.Client> clients = new ArrayList<>();
         Set<String> names = new HashSet<>();
         Set<X500Principal> certificates = new HashSet<>();
-        for (int i = 0; i < given.size(); i++) {
-            String setting = "assent.security.clients[" + i + "]";
-            SecurityProperties.Client client = given.get(i);
+        for (int i = 0; i < configured.size(); i++) {
+            String property = "assent.security.clients[" + i + "]";
+            SecurityProperties.Client client = configured.get(i);
             String name = String.valueOf(client.name());
             require(
                     client.name() != null && NAME.matcher(name).matches(),
-                    setting
+                    property
                             + ".name is missing or invalid. It must consist of 1 to 64 letters, digits or the characters ._@-.",
                     "Set it to the name of the service or person. The name appears in logs and error responses.");
             require(
                     names.add(name),
-                    setting + ".name is \"" + name + "\", which another client already uses.",
+                    property + ".name is \"" + name + "\", which another client already uses.",
                     "Give each client a unique name. One client may have two secrets.");
-            checkRights(client, setting);
-            RotatingSecret secret = RotatingSecret.of(setting + ".secret", client.secret(), client.secretFile(), nanos);
+            checkPermissions(client, property);
+            RotatingSecret secret =
+                    RotatingSecret.of(property + ".secret", client.secret(), client.secretFile(), nanos);
             require(
                     secret != null || client.certificate() != null,
-                    setting + " has no secret.",
-                    "Set " + setting + ".secret, " + setting + ".secret-file or " + setting + ".certificate.");
+                    property + " has no secret.",
+                    "Set " + property + ".secret, " + property + ".secret-file or " + property + ".certificate.");
             Set<Role> roles = EnumSet.copyOf(client.roles());
             clients.add(new Callers.Client(
                     Caller.client(name, roles, Set.copyOf(client.participants())),
                     secret,
-                    certificate(client.certificate(), setting, certificates)));
+                    certificate(client.certificate(), property, certificates)));
         }
         return clients;
     }
 
     private static @Nullable X500Principal certificate(
-            @Nullable String given, String setting, Set<X500Principal> earlier) {
-        if (given == null) {
+            @Nullable String configured, String property, Set<X500Principal> seenSubjects) {
+        if (configured == null) {
             return null;
         }
         X500Principal subject;
         try {
-            subject = new X500Principal(given);
+            subject = new X500Principal(configured);
         } catch (IllegalArgumentException e) {
             throw new StartupRefusedException(
-                    setting + ".certificate is \"" + given + "\", which is not a valid certificate subject.",
+                    property + ".certificate is \"" + configured + "\", which is not a valid certificate subject.",
                     "Use the format that \"openssl x509 -noout -subject -nameopt RFC2253\" prints, such as CN=bank-a,O=Bank.");
         }
         require(
-                earlier.add(subject),
-                setting + ".certificate is \"" + given + "\", which another client already uses.",
+                seenSubjects.add(subject),
+                property + ".certificate is \"" + configured + "\", which another client already uses.",
                 "Give each client a unique certificate subject, because the subject identifies the client.");
         return subject;
     }
 
-    private static void checkRights(SecurityProperties.Client client, String setting) {
+    private static void checkPermissions(SecurityProperties.Client client, String property) {
         require(
                 !client.roles().isEmpty(),
-                setting + ".roles is missing, so the client \"" + client.name() + "\" has no permissions.",
+                property + ".roles is missing, so the client \"" + client.name() + "\" has no permissions.",
                 "Set at least one of INITIATOR, PARTICIPANT, OPERATOR, VIEWER and NODE.");
-        boolean speaks = client.roles().contains(Role.PARTICIPANT);
+        boolean isParticipant = client.roles().contains(Role.PARTICIPANT);
         require(
-                !speaks || !client.participants().isEmpty(),
-                setting + " has the role PARTICIPANT but no participants.",
-                "Set " + setting
+                !isParticipant || !client.participants().isEmpty(),
+                property + " has the role PARTICIPANT but no participants.",
+                "Set " + property
                         + ".participants to the participant IDs (assent.participant.id) for which the client may act.");
         require(
-                speaks || client.participants().isEmpty(),
-                setting + ".participants is set, but the role PARTICIPANT is missing.",
+                isParticipant || client.participants().isEmpty(),
+                property + ".participants is set, but the role PARTICIPANT is missing.",
                 "Add the role, or remove the participants.");
         for (String participant : client.participants()) {
             require(
                     Member.isParticipantId(participant),
-                    setting + ".participants contains \"" + participant + "\", which is not a valid participant ID.",
+                    property + ".participants contains \"" + participant + "\", which is not a valid participant ID.",
                     "A participant ID consists of 1 to 64 letters, digits, dots, dashes or underscores.");
         }
     }
 
-    private static void require(boolean holds, String description, String action) {
-        if (!holds) {
+    private static void require(boolean condition, String description, String action) {
+        if (!condition) {
             throw new StartupRefusedException(description, action);
         }
     }

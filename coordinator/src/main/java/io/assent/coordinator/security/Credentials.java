@@ -33,7 +33,7 @@ public final class Credentials {
 
     /** Returns the credentials of a node without secrets. */
     public static Credentials none() {
-        return new Credentials(Callers.ALL, null, new ParticipantHosts(Map.of()));
+        return new Credentials(Callers.NO_AUTHENTICATION, null, new ParticipantHosts(Map.of()));
     }
 
     /**
@@ -99,7 +99,7 @@ public final class Credentials {
      * @throws StartupRefusedException if authentication is required and this node has no secret to send
      */
     public void requireForNodes() {
-        if (callers.needSecret() && forNodes().isEmpty()) {
+        if (callers.requiresAuthentication() && forNodes().isEmpty()) {
             throw new StartupRefusedException(
                     "The coordinators of this cluster cannot authenticate to each other because no client in assent.security.clients"
                             + " has the role NODE.",

@@ -59,8 +59,8 @@ sealed interface HostRule {
         int slash = rule.indexOf('/');
         Optional<InetAddress> address = IpAddresses.parse(slash < 0 ? rule : rule.substring(0, slash));
         if (address.isPresent()) {
-            int longest = address.get().getAddress().length * 8;
-            return new Range(address.get(), slash < 0 ? longest : prefix(rule.substring(slash + 1), longest));
+            int maxPrefix = address.get().getAddress().length * 8;
+            return new Range(address.get(), slash < 0 ? maxPrefix : prefix(rule.substring(slash + 1), maxPrefix));
         }
         if (!rule.matches("[a-z0-9._*-]+")) {
             throw new IllegalArgumentException("\"" + text + "\" is not a host name, pattern, address or CIDR range");
@@ -90,9 +90,9 @@ sealed interface HostRule {
         return Stream.of(pattern.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(wildcard));
     }
 
-    private static int prefix(String text, int longest) {
-        if (!text.matches("[0-9]{1,3}") || Integer.parseInt(text) > longest) {
-            throw new IllegalArgumentException("\"/" + text + "\" is not a prefix length between 0 and " + longest);
+    private static int prefix(String text, int maxPrefix) {
+        if (!text.matches("[0-9]{1,3}") || Integer.parseInt(text) > maxPrefix) {
+            throw new IllegalArgumentException("\"/" + text + "\" is not a prefix length between 0 and " + maxPrefix);
         }
         return Integer.parseInt(text);
     }

@@ -36,13 +36,13 @@ final class JwtCallers {
     private static final Pattern NAME = Pattern.compile("[!-~&&[^\"]]{1,128}");
 
     private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+");
-    private static final Pattern BLANKS = Pattern.compile("[\\s,]+");
+    private static final Pattern SEPARATORS = Pattern.compile("[\\s,]+");
 
-    private final SecurityProperties.Jwt settings;
+    private final SecurityProperties.Jwt properties;
     private final JwtDecoder decoder;
 
-    private JwtCallers(SecurityProperties.Jwt settings, JwtDecoder decoder) {
-        this.settings = settings;
+    private JwtCallers(SecurityProperties.Jwt properties, JwtDecoder decoder) {
+        this.properties = properties;
         this.decoder = decoder;
     }
 
@@ -52,16 +52,16 @@ final class JwtCallers {
      * @throws StartupRefusedException if the issuer or audience is missing, which would admit tokens that were issued
      *     for other applications
      */
-    static JwtCallers of(SecurityProperties.Jwt settings, SslBundles bundles) {
-        String issuer = settings.issuerUri();
-        String audience = settings.audience();
+    static JwtCallers of(SecurityProperties.Jwt properties, SslBundles bundles) {
+        String issuer = properties.issuerUri();
+        String audience = properties.audience();
         if (issuer == null || audience == null) {
             throw new StartupRefusedException(
                     "assent.security.jwt has no " + (issuer == null ? "issuer-uri." : "audience."),
                     "Set both issuer-uri and audience. Otherwise tokens issued for other applications would be accepted.");
         }
-        Tls tls = Tls.of("assent.security.jwt.ssl-bundle", settings.sslBundle(), bundles);
-        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, settings, tls))
+        Tls tls = Tls.of("assent.security.jwt.ssl-bundle", properties.sslBundle(), bundles);
+        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, properties, tls))
                 .jwsAlgorithms(all -> all.addAll(List.of(SignatureAlgorithm.values())))
                 .build();
         JwtTimestampValidator timestamps = new JwtTimestampValidator();
@@ -70,14 +70,14 @@ final class JwtCallers {
         types.setAllowEmpty(true);
         decoder.setJwtValidator(JwtValidators.createDefaultWithValidators(
                 List.of(timestamps, types, new JwtIssuerValidator(issuer), new JwtAudienceValidator(audience))));
-        return new JwtCallers(settings, decoder);
+        return new JwtCallers(properties, decoder);
     }
 
     /** Returns the roles that a token can grant. */
     Collection<Role> possibleRoles() {
-        return settings.roles().isEmpty()
+        return properties.roles().isEmpty()
                 ? List.of(Role.values())
-                : settings.roles().values();
+                : properties.roles().values();
     }
 
     /** Returns whether the text has the form of a JSON Web Token. */
@@ -101,53 +101,53 @@ final class JwtCallers {
         } catch (JwtException e) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    "The keys of " + settings.issuerUri()
+                    "The keys of " + properties.issuerUri()
                             + " are unavailable, so the token cannot be verified. Retry later.",
                     e);
         }
-        Object given = claim(jwt.getClaims(), settings.nameClaim());
-        String name = given instanceof String text ? text : "";
+        Object nameValue = claim(jwt.getClaims(), properties.nameClaim());
+        String name = nameValue instanceof String text ? text : "";
         if (!NAME.matcher(name).matches()) {
             throw AccessRefusedException.unauthenticated(
-                    "The claim " + settings.nameClaim()
+                    "The claim " + properties.nameClaim()
                             + " of the JSON Web Token is missing or invalid. It must consist of 1 to 128 visible ASCII characters other than quotation marks.");
         }
-        return Caller.client(name, roles(jwt), words(claim(jwt.getClaims(), settings.participantsClaim())));
+        return Caller.client(name, roles(jwt), toStrings(claim(jwt.getClaims(), properties.participantsClaim())));
     }
 
     private Set<Role> roles(Jwt jwt) {
         Set<Role> roles = EnumSet.noneOf(Role.class);
-        for (String word : words(claim(jwt.getClaims(), settings.rolesClaim()))) {
-            Role mapped = settings.roles().get(word);
+        for (String claimValue : toStrings(claim(jwt.getClaims(), properties.rolesClaim()))) {
+            Role mapped = properties.roles().get(claimValue);
             if (mapped != null) {
                 roles.add(mapped);
-            } else if (settings.roles().isEmpty()) {
+            } else if (properties.roles().isEmpty()) {
                 Arrays.stream(Role.values())
-                        .filter(role -> role.name().equals(word))
+                        .filter(role -> role.name().equals(claimValue))
                         .forEach(roles::add);
             }
         }
         return roles;
     }
 
-    private static Set<String> words(@Nullable Object value) {
-        Set<String> words = new HashSet<>();
-        if (value instanceof Collection<?> several) {
-            several.forEach(each -> words.add(String.valueOf(each)));
+    private static Set<String> toStrings(@Nullable Object value) {
+        Set<String> strings = new HashSet<>();
+        if (value instanceof Collection<?> collection) {
+            collection.forEach(each -> strings.add(String.valueOf(each)));
         } else if (value instanceof String text) {
-            words.addAll(List.of(BLANKS.split(text.strip())));
+            strings.addAll(List.of(SEPARATORS.split(text.strip())));
         }
-        return words;
+        return strings;
     }
 
     /**
      * Resolves a dot-separated claim path. An exact match takes precedence, because names such as URLs contain dots.
      */
     private static @Nullable Object claim(Map<?, ?> claims, String path) {
-        Object whole = claims.get(path);
+        Object exactMatch = claims.get(path);
         int dot = path.indexOf('.');
-        if (whole != null || dot < 0) {
-            return whole;
+        if (exactMatch != null || dot < 0) {
+            return exactMatch;
         }
         return claims.get(path.substring(0, dot)) instanceof Map<?, ?> inner
                 ? claim(inner, path.substring(dot + 1))

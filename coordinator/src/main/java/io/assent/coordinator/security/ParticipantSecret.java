@@ -19,23 +19,23 @@ final class ParticipantSecret {
     private final RotatingSecret secret;
     private final @Nullable AllowedEndpoints hosts;
     private final Callers callers;
-    private final boolean limitedCallersNameEndpoints;
+    private final boolean limitedCallersCanNameEndpoints;
 
     private ParticipantSecret(RotatingSecret secret, @Nullable AllowedEndpoints hosts, Callers callers) {
         this.secret = secret;
         this.hosts = hosts;
         this.callers = callers;
-        this.limitedCallersNameEndpoints = callers.limitedCallersNameEndpoints();
+        this.limitedCallersCanNameEndpoints = callers.limitedCallersCanNameEndpoints();
     }
 
     /** Returns the participant secret, which defaults to the shared secret, or {@code null} if there is neither. */
     static @Nullable ParticipantSecret of(SecurityProperties properties, Callers callers) {
-        RotatingSecret own = RotatingSecret.of(
+        RotatingSecret dedicated = RotatingSecret.of(
                 "assent.security.participant-secret",
                 properties.participantSecret(),
                 properties.participantSecretFile(),
                 System::nanoTime);
-        RotatingSecret secret = own == null ? callers.sharedSecret() : own;
+        RotatingSecret secret = dedicated == null ? callers.sharedSecret() : dedicated;
         if (secret == null) {
             return null;
         }
@@ -47,7 +47,7 @@ final class ParticipantSecret {
     }
 
     private void warnIfUnrestricted() {
-        if (hosts != null || !limitedCallersNameEndpoints) {
+        if (hosts != null || !limitedCallersCanNameEndpoints) {
             return;
         }
         if (callers.accepts(secret.primary())) {
@@ -70,7 +70,7 @@ final class ParticipantSecret {
     BearerToken tokenFor(String endpoint) {
         BearerToken token = secret.primary();
         boolean permitted = hosts == null
-                ? !(limitedCallersNameEndpoints && callers.accepts(token))
+                ? !(limitedCallersCanNameEndpoints && callers.accepts(token))
                 : hosts.refuses(endpoint).isEmpty();
         return permitted ? token : null;
     }

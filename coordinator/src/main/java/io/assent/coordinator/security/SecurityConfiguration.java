@@ -18,7 +18,7 @@ class SecurityConfiguration {
     @Bean
     Callers callers(SecurityProperties properties, ServerProperties server, SslBundles bundles) {
         Callers callers = Callers.of(properties, bundles);
-        if (!isLoopback(server) && !callers.needSecret() && !properties.open()) {
+        if (!isLoopback(server) && !callers.requiresAuthentication() && !properties.open()) {
             throw new StartupRefusedException(
                     "The node would listen on " + address(server)
                             + ", which is reachable from other hosts, without authentication.",

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 public final class SigningKey {
 
     /** The lifetime of a signature. A participant's clock may be off by up to half of it. */
-    private static final Duration LIFE = Duration.ofHours(1);
+    private static final Duration SIGNATURE_LIFETIME = Duration.ofHours(1);
 
     /** The size of the signature cache, which is emptied when it is full. */
-    private static final int MOST_KEPT = 10_000;
+    private static final int MAX_CACHED_SIGNATURES = 10_000;
 
     private static final int ID_BYTES = 8;
 
     private final KeyPair pair;
     private final String id;
     private final InstantSource clock;
-    private final Map<Addressee, CoordinatorSignature> kept = new ConcurrentHashMap<>();
+    private final Map<Addressee, CoordinatorSignature> cache = new ConcurrentHashMap<>();
 
     private record Addressee(String participant, @Nullable String endpoint) {}
 
@@ -63,18 +63,20 @@ public final class SigningKey {
     CoordinatorSignature signatureFor(String participant, @Nullable String endpoint) {
         Addressee addressee = new Addressee(participant, endpoint);
         long now = clock.instant().getEpochSecond();
-        CoordinatorSignature known = kept.get(addressee);
-        long left = known == null ? 0 : known.until() - now;
-        if (known != null && left > LIFE.toSeconds() / 2 && left <= LIFE.toSeconds()) {
-            return known;
+        CoordinatorSignature cached = cache.get(addressee);
+        long remainingSeconds = cached == null ? 0 : cached.until() - now;
+        if (cached != null
+                && remainingSeconds > SIGNATURE_LIFETIME.toSeconds() / 2
+                && remainingSeconds <= SIGNATURE_LIFETIME.toSeconds()) {
+            return cached;
         }
-        if (kept.size() >= MOST_KEPT) {
-            kept.clear();
+        if (cache.size() >= MAX_CACHED_SIGNATURES) {
+            cache.clear();
         }
-        CoordinatorSignature made =
-                CoordinatorSignature.of(pair.getPrivate(), id, participant, endpoint, now + LIFE.toSeconds());
-        kept.put(addressee, made);
-        return made;
+        CoordinatorSignature signature = CoordinatorSignature.of(
+                pair.getPrivate(), id, participant, endpoint, now + SIGNATURE_LIFETIME.toSeconds());
+        cache.put(addressee, signature);
+        return signature;
     }
 
     @Override

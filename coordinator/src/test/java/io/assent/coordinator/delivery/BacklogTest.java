@@ -2,7 +2,7 @@ package io.assent.coordinator.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.delivery.Backlog.Pending;
+import io.assent.coordinator.delivery.Backlog.PendingMessage;
 import io.assent.protocol.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,12 +20,12 @@ class BacklogTest {
         return backlog.offer(Mail.to(ENDPOINT, FALLBACK, message), listener, now);
     }
 
-    private List<Pending> takeAll(long now) {
+    private List<PendingMessage> takeAll(long now) {
         return backlog.take(256, MUCH, pending -> true, now);
     }
 
-    private static List<Message> messages(List<Pending> load) {
-        return load.stream().map(Pending::message).toList();
+    private static List<Message> messages(List<PendingMessage> load) {
+        return load.stream().map(PendingMessage::message).toList();
     }
 
     @Test
@@ -35,7 +35,7 @@ class BacklogTest {
         }
         assertThat(messages(backlog.take(2, MUCH, pending -> true, 0))).containsExactly(Mail.commit(1), Mail.commit(2));
         assertThat(messages(takeAll(0))).containsExactly(Mail.commit(3), Mail.commit(4), Mail.commit(5));
-        assertThat(backlog.waiting()).isZero();
+        assertThat(backlog.queuedCount()).isZero();
         assertThat(backlog.isEmpty()).as("all are under way").isFalse();
     }
 
@@ -51,41 +51,41 @@ class BacklogTest {
         offer(Mail.commit(1), 0);
         long now = 0;
         for (long rest : List.of(20, 40, 80, 160, 320, 640, 1_000, 1_000)) {
-            Pending pending = takeAll(now).get(0);
-            backlog.unanswered(pending, now);
-            assertThat(backlog.isReady()).isFalse();
-            assertThat(backlog.waiting()).isEqualTo(1);
-            assertThat(backlog.nextAwakening()).isEqualTo(now + rest);
-            backlog.awaken(now + rest - 1);
-            assertThat(backlog.isReady()).isFalse();
+            PendingMessage pending = takeAll(now).get(0);
+            backlog.scheduleResend(pending, now);
+            assertThat(backlog.hasReady()).isFalse();
+            assertThat(backlog.queuedCount()).isEqualTo(1);
+            assertThat(backlog.nextResendAt()).isEqualTo(now + rest);
+            backlog.promoteDue(now + rest - 1);
+            assertThat(backlog.hasReady()).isFalse();
             now += rest;
-            backlog.awaken(now);
-            assertThat(backlog.isReady()).isTrue();
+            backlog.promoteDue(now);
+            assertThat(backlog.hasReady()).isTrue();
         }
-        assertThat(backlog.nextAwakening()).isNull();
+        assertThat(backlog.nextResendAt()).isNull();
     }
 
     @Test
     void aRestingMessageIsReplacedByANewerOneThatGoesAtOnce() {
         offer(Mail.prepare(1, 1_000), 0);
-        backlog.unanswered(takeAll(0).get(0), 0);
+        backlog.scheduleResend(takeAll(0).get(0), 0);
         assertThat(backlog.hasPrepare()).isTrue();
 
         offer(Mail.abort(1), 1);
         assertThat(backlog.hasPrepare()).isFalse();
         assertThat(messages(takeAll(1))).containsExactly(Mail.abort(1));
-        backlog.awaken(MUCH);
-        assertThat(backlog.isReady()).isFalse();
+        backlog.promoteDue(MUCH);
+        assertThat(backlog.hasReady()).isFalse();
     }
 
     @Test
     void whatWasReplacedUnderWayDoesNotComeBack() {
         offer(Mail.prepare(1, 1_000), 0);
-        Pending old = takeAll(0).get(0);
+        PendingMessage old = takeAll(0).get(0);
         offer(Mail.abort(1), 0);
-        backlog.undelivered(old);
-        backlog.unanswered(old, 0);
-        backlog.answered(old);
+        backlog.requeue(old);
+        backlog.scheduleResend(old, 0);
+        backlog.markReplied(old);
 
         assertThat(messages(takeAll(MUCH))).containsExactly(Mail.abort(1));
     }
@@ -94,13 +94,13 @@ class BacklogTest {
     void theSameMessageChangesNothingWhereverItIs() {
         offer(Mail.commit(1), 0);
         assertThat(offer(Mail.commit(1), 0)).isTrue();
-        assertThat(backlog.waiting()).isEqualTo(1);
-        Pending pending = takeAll(0).get(0);
+        assertThat(backlog.queuedCount()).isEqualTo(1);
+        PendingMessage pending = takeAll(0).get(0);
         assertThat(offer(Mail.commit(1), 0)).isTrue();
-        assertThat(backlog.waiting()).isZero();
-        backlog.unanswered(pending, 0);
+        assertThat(backlog.queuedCount()).isZero();
+        backlog.scheduleResend(pending, 0);
         assertThat(offer(Mail.commit(1), 0)).isTrue();
-        assertThat(backlog.nextAwakening()).isEqualTo(20L);
+        assertThat(backlog.nextResendAt()).isEqualTo(20L);
     }
 
     @Test
@@ -119,7 +119,7 @@ class BacklogTest {
         offer(Mail.prepare(2, 101), 0);
         assertThat(messages(takeAll(100))).containsExactly(Mail.prepare(2, 101));
         assertThat(backlog.hasPrepare()).isFalse();
-        assertThat(backlog.waiting()).isZero();
+        assertThat(backlog.queuedCount()).isZero();
     }
 
     @Test
@@ -129,10 +129,10 @@ class BacklogTest {
         assertThat(messages(takeAll(40_000))).as("the first try comes late").contains(Mail.abort(1));
 
         offer(Mail.abort(3), 50_000);
-        Pending tried = takeAll(50_000).get(0);
-        backlog.undelivered(tried);
+        PendingMessage tried = takeAll(50_000).get(0);
+        backlog.requeue(tried);
         assertThat(messages(backlog.take(256, MUCH, p -> true, 79_999))).containsExactly(Mail.abort(3));
-        backlog.undelivered(tried);
+        backlog.requeue(tried);
         assertThat(takeAll(80_000)).isEmpty();
     }
 
@@ -141,19 +141,19 @@ class BacklogTest {
         offer(Mail.commit(1), 0);
         offer(Mail.commit(2), 0);
         backlog.withdraw(branchOf(Mail.commit(1)), listener);
-        List<Pending> load = takeAll(0);
+        List<PendingMessage> load = takeAll(0);
         assertThat(messages(load)).containsExactly(Mail.commit(2));
 
         backlog.withdraw(branchOf(Mail.commit(2)), listener);
-        backlog.unanswered(load.get(0), 0);
+        backlog.scheduleResend(load.get(0), 0);
         assertThat(backlog.isEmpty()).isTrue();
 
         offer(Mail.commit(3), 0);
-        backlog.unanswered(takeAll(0).get(0), 0);
+        backlog.scheduleResend(takeAll(0).get(0), 0);
         backlog.withdraw(branchOf(Mail.commit(3)), new Recorder());
-        assertThat(backlog.waiting()).as("another one's").isEqualTo(1);
+        assertThat(backlog.queuedCount()).as("another one's").isEqualTo(1);
         backlog.withdraw(branchOf(Mail.commit(3)), listener);
-        assertThat(backlog.waiting()).isZero();
+        assertThat(backlog.queuedCount()).isZero();
     }
 
     private static Backlog.BranchKey branchOf(Message message) {
@@ -164,10 +164,10 @@ class BacklogTest {
     void aCommitIsNeverGivenUp() {
         offer(Mail.commit(1), 0);
         for (long now = 0; now < MUCH; now += 10_000) {
-            Pending pending = takeAll(now).get(0);
-            backlog.undelivered(pending);
+            PendingMessage pending = takeAll(now).get(0);
+            backlog.requeue(pending);
         }
-        assertThat(backlog.waiting()).isEqualTo(1);
+        assertThat(backlog.queuedCount()).isEqualTo(1);
     }
 
     @Test
@@ -179,7 +179,7 @@ class BacklogTest {
         offer(Mail.inquire(5), 0);
         assertThat(messages(backlog.take(256, MUCH, p -> FALLBACK.equals(p.fallback()), 0)))
                 .containsExactly(Mail.commit(3), Mail.abort(4), Mail.inquire(5));
-        assertThat(backlog.waiting()).isEqualTo(2);
+        assertThat(backlog.queuedCount()).isEqualTo(2);
     }
 
     @Test
@@ -188,12 +188,12 @@ class BacklogTest {
             assertThat(offer(Mail.commit(i), 0)).isTrue();
         }
         assertThat(offer(Mail.commit(10), 0)).isFalse();
-        List<Pending> load = takeAll(0);
+        List<PendingMessage> load = takeAll(0);
         for (int i = 10; i < 20; i++) {
             assertThat(offer(Mail.commit(i), 0)).isTrue();
         }
-        load.forEach(backlog::undelivered);
-        assertThat(backlog.waiting()).isEqualTo(20);
+        load.forEach(backlog::requeue);
+        assertThat(backlog.queuedCount()).isEqualTo(20);
         assertThat(backlog.isHalfEmpty()).isFalse();
         assertThat(offer(Mail.abort(3), 0)).as("takes the place of another").isTrue();
     }
@@ -202,16 +202,16 @@ class BacklogTest {
     void withdrawingTakesAwayWhatWaitsRestsAndFlies() {
         Recorder other = new Recorder();
         offer(Mail.commit(1), 0);
-        Pending flying = takeAll(0).get(0);
+        PendingMessage flying = takeAll(0).get(0);
         offer(Mail.commit(2), 0);
-        backlog.unanswered(takeAll(0).get(0), 0);
+        backlog.scheduleResend(takeAll(0).get(0), 0);
         offer(Mail.prepare(3, 1_000), 0);
         backlog.offer(Mail.to(ENDPOINT, Mail.commit(4)), other, 0);
 
         backlog.withdraw(listener);
         assertThat(flying.isWithdrawn()).isTrue();
-        backlog.undelivered(flying);
-        backlog.awaken(MUCH);
+        backlog.requeue(flying);
+        backlog.promoteDue(MUCH);
         assertThat(backlog.hasPrepare()).isFalse();
         assertThat(messages(takeAll(0))).containsExactly(Mail.commit(4));
     }

@@ -78,13 +78,13 @@ class BatchCodecTest {
         List<String> horizons = Collections.nCopies(10_000, "h".repeat(40));
 
         assertThat(codec.encode(List.of(message), horizons, 0)).hasSizeLessThan(512 * 1024);
-        assertThat(BatchCodec.lengthOf(message) + BatchCodec.FRAME_BYTES).isLessThan(512 * 1024);
+        assertThat(BatchCodec.lengthOf(message) + BatchCodec.ENVELOPE_BYTES).isLessThan(512 * 1024);
     }
 
     @Test
     void moreHorizonsThanFitAreLeftOut() {
         List<String> many = Collections.nCopies(10_000, "h".repeat(40));
-        assertThat(codec.encode(List.of(), many, 0)).hasSizeLessThan(BatchCodec.FRAME_BYTES);
+        assertThat(codec.encode(List.of(), many, 0)).hasSizeLessThan(BatchCodec.ENVELOPE_BYTES);
     }
 
     @Test

@@ -57,12 +57,12 @@ class CapacityTest {
         assertThat(offer(1, 1_000)).isEqualTo(1_000);
         assertThat(offer(1_001, 1_000)).as("the first ones that fit").isEqualTo(24);
         assertThat(offer(3_001, 1)).isZero();
-        assertThat(station.lanes.messagesWaiting()).isEqualTo(Delivery.LANE_CAPACITY);
-        assertThat(queueGauge(station.meters)).isEqualTo(Delivery.LANE_CAPACITY);
+        assertThat(station.lanes.queuedCount()).isEqualTo(Delivery.QUEUE_CAPACITY);
+        assertThat(queueGauge(station.meters)).isEqualTo(Delivery.QUEUE_CAPACITY);
         assertThat(listener.free).isEmpty();
 
         participant.letGo();
-        await().until(() -> listener.replies.size() == 4 + Delivery.LANE_CAPACITY);
+        await().until(() -> listener.replies.size() == 4 + Delivery.QUEUE_CAPACITY);
         assertThat(listener.free).containsExactly(endpoint);
     }
 
@@ -111,7 +111,7 @@ class CapacityTest {
         await().until(() -> groups.stream().allMatch(group -> group.recorder.replies.size() == 2_000));
         assertThat(participant.messages()).hasSize(4 * 2_000);
         assertThat(participant.mostUnderWay()).isLessThanOrEqualTo(4);
-        assertThat(station.lanes.messagesWaiting()).isZero();
+        assertThat(station.lanes.queuedCount()).isZero();
     }
 
     /** A runtime in small: offers a few at a time until it is refused, and goes on when it is told. */
@@ -158,7 +158,7 @@ class CapacityTest {
         offer(100, 5);
 
         station.lanes.withdraw(replaced);
-        assertThat(station.lanes.messagesWaiting()).isEqualTo(5);
+        assertThat(station.lanes.queuedCount()).isEqualTo(5);
         participant.letGo();
 
         await().until(() -> listener.replies.size() == 3 + 5);

@@ -32,15 +32,15 @@ class RouteTest {
     private final Route route = new Route(URL, circuits.acquire(URL), Station.settings(), still);
 
     private void fail(Result result, int messages, long now) {
-        assertThat(route.open(now, false)).isTrue();
-        route.returned(DeliveryResult.failed(result, "broken"), messages, false, now, now);
+        assertThat(route.tryAcquire(now, false)).isTrue();
+        route.recordResult(DeliveryResult.failed(result, "broken"), messages, false, now, now);
         // The breaker has its own test.
         breakers.circuitBreaker(URL).transitionToClosedState();
     }
 
     private void succeed(long now) {
-        assertThat(route.open(now, false)).isTrue();
-        route.returned(DeliveryResult.of(List.of()), 1, false, now, now);
+        assertThat(route.tryAcquire(now, false)).isTrue();
+        route.recordResult(DeliveryResult.of(List.of()), 1, false, now, now);
     }
 
     @Test
@@ -48,13 +48,13 @@ class RouteTest {
         long now = 1_000;
         for (long delay : List.of(100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000)) {
             fail(Result.LOST, 1, now);
-            assertThat(route.opensAt(false)).isEqualTo(now + delay);
-            assertThat(route.open(now + delay - 1, false)).isFalse();
+            assertThat(route.availableAt(false)).isEqualTo(now + delay);
+            assertThat(route.tryAcquire(now + delay - 1, false)).isFalse();
             now += delay;
         }
         succeed(now);
         fail(Result.LOST, 1, now);
-        assertThat(route.opensAt(false)).as("a success forgets").isEqualTo(now + 100);
+        assertThat(route.availableAt(false)).as("a success forgets").isEqualTo(now + 100);
     }
 
     @ParameterizedTest
@@ -63,12 +63,12 @@ class RouteTest {
         Route spread = new Route(URL, circuits.acquire(URL), Station.settings(), new Random(seed));
         long now = 0;
         for (int i = 1; i <= 20; i++) {
-            assertThat(spread.open(now, false)).isTrue();
-            spread.returned(DeliveryResult.failed(Result.BUSY, ""), 1, false, now, now);
+            assertThat(spread.tryAcquire(now, false)).isTrue();
+            spread.recordResult(DeliveryResult.failed(Result.BUSY, ""), 1, false, now, now);
             breakers.circuitBreaker(URL).transitionToClosedState();
             long full = Math.min(30_000, 100L << (i - 1));
-            assertThat(spread.opensAt(false) - now).as("seed %d", seed).isBetween(full - full / 4, full);
-            now = spread.opensAt(false);
+            assertThat(spread.availableAt(false) - now).as("seed %d", seed).isBetween(full - full / 4, full);
+            now = spread.availableAt(false);
         }
     }
 
@@ -77,36 +77,36 @@ class RouteTest {
         long now = 0;
         for (int i = 0; i < 10; i++) {
             fail(Result.REFUSED, 1, now);
-            now = route.opensAt(false);
+            now = route.availableAt(false);
         }
         fail(Result.REFUSED, 1, now);
-        assertThat(route.opensAt(true)).isEqualTo(now + 1_000);
-        assertThat(route.open(now + 999, true)).isFalse();
-        assertThat(route.open(now + 1_000, true)).isTrue();
+        assertThat(route.availableAt(true)).isEqualTo(now + 1_000);
+        assertThat(route.tryAcquire(now + 999, true)).isFalse();
+        assertThat(route.tryAcquire(now + 1_000, true)).isTrue();
     }
 
     @Test
     void aFailingRouteIsOpenForOneRequestAtATime() {
         fail(Result.TIMEOUT, 1, 0);
-        assertThat(route.open(100, false)).isTrue();
-        assertThat(route.open(100, false)).isFalse();
-        route.returned(DeliveryResult.of(List.of()), 1, false, 100, 101);
+        assertThat(route.tryAcquire(100, false)).isTrue();
+        assertThat(route.tryAcquire(100, false)).isFalse();
+        route.recordResult(DeliveryResult.of(List.of()), 1, false, 100, 101);
         for (int i = 0; i < 4; i++) {
-            assertThat(route.open(101, false)).isTrue();
+            assertThat(route.tryAcquire(101, false)).isTrue();
         }
-        assertThat(route.open(101, false)).isFalse();
+        assertThat(route.tryAcquire(101, false)).isFalse();
     }
 
     @Test
     void requestsThatFailTogetherCountOnce() {
         for (int i = 0; i < 4; i++) {
-            assertThat(route.open(0, false)).isTrue();
+            assertThat(route.tryAcquire(0, false)).isTrue();
         }
         for (int i = 0; i < 4; i++) {
-            route.returned(DeliveryResult.failed(Result.REFUSED, ""), 1, false, 0, 5 + i);
+            route.recordResult(DeliveryResult.failed(Result.REFUSED, ""), 1, false, 0, 5 + i);
         }
-        assertThat(route.opensAt(false)).isEqualTo(5 + 100);
-        assertThat(route.isRefusing()).isFalse();
+        assertThat(route.availableAt(false)).isEqualTo(5 + 100);
+        assertThat(route.needsFallback()).isFalse();
     }
 
     @Test
@@ -116,11 +116,11 @@ class RouteTest {
         fail(Result.BUSY, 1, 2_000);
         fail(Result.REFUSED, 1, 3_000);
         fail(Result.REFUSED, 1, 5_000);
-        assertThat(route.isRefusing()).isFalse();
+        assertThat(route.needsFallback()).isFalse();
         fail(Result.REFUSED, 1, 10_000);
-        assertThat(route.isRefusing()).isTrue();
+        assertThat(route.needsFallback()).isTrue();
         succeed(60_000);
-        assertThat(route.isRefusing()).isFalse();
+        assertThat(route.needsFallback()).isFalse();
     }
 
     @ParameterizedTest
@@ -147,39 +147,39 @@ class RouteTest {
     @Test
     void aBatchThatIsTooLargeIsNoFailureAndASingleMessageIs() {
         fail(Result.TOO_LARGE, 2, 0);
-        assertThat(route.opensAt(false)).isLessThanOrEqualTo(0);
+        assertThat(route.availableAt(false)).isLessThanOrEqualTo(0);
         fail(Result.TOO_LARGE, 1, 1);
-        assertThat(route.opensAt(false)).isEqualTo(101);
+        assertThat(route.availableAt(false)).isEqualTo(101);
     }
 
     @Test
     void theBreakerShutsTheRouteForASecond() {
         CircuitBreaker breaker = breakers.circuitBreaker(URL);
         breaker.transitionToOpenState();
-        assertThat(route.open(0, true)).isFalse();
-        assertThat(route.opensAt(true)).isEqualTo(1_000);
+        assertThat(route.tryAcquire(0, true)).isFalse();
+        assertThat(route.availableAt(true)).isEqualTo(1_000);
         breaker.transitionToClosedState();
-        assertThat(route.open(999, true)).isFalse();
-        assertThat(route.open(1_000, true)).isTrue();
+        assertThat(route.tryAcquire(999, true)).isFalse();
+        assertThat(route.tryAcquire(1_000, true)).isTrue();
     }
 
     @Test
     void aPermitThatAnotherLaneHoldsIsAskedForAgainSoon() {
         Route other = new Route(URL, circuits.acquire(URL), Station.settings(), still);
         for (int i = 0; i < 4; i++) {
-            assertThat(other.open(0, false)).isTrue();
+            assertThat(other.tryAcquire(0, false)).isTrue();
         }
-        assertThat(route.open(0, false)).isFalse();
-        assertThat(route.opensAt(false)).isEqualTo(20);
-        other.returned(DeliveryResult.of(List.of()), 1, false, 0, 1);
-        assertThat(route.open(20, false)).isTrue();
+        assertThat(route.tryAcquire(0, false)).isFalse();
+        assertThat(route.availableAt(false)).isEqualTo(20);
+        other.recordResult(DeliveryResult.of(List.of()), 1, false, 0, 1);
+        assertThat(route.tryAcquire(20, false)).isTrue();
     }
 
     @Test
     void anOpeningThatIsNotUsedCostsNothing() {
         for (int i = 0; i < 10; i++) {
-            assertThat(route.open(0, false)).isTrue();
-            route.unopen();
+            assertThat(route.tryAcquire(0, false)).isTrue();
+            route.release();
         }
         assertThat(route.isIdle()).isTrue();
     }
@@ -187,11 +187,11 @@ class RouteTest {
     @Test
     void horizonsAreDueUntilTheyArrivedAndAgainAfterHalfAMinute() {
         assertThat(route.areHorizonsDue(0)).isTrue();
-        assertThat(route.open(0, false)).isTrue();
-        route.returned(DeliveryResult.failed(Result.LOST, ""), 1, true, 0, 1);
+        assertThat(route.tryAcquire(0, false)).isTrue();
+        route.recordResult(DeliveryResult.failed(Result.LOST, ""), 1, true, 0, 1);
         assertThat(route.areHorizonsDue(500)).isTrue();
-        assertThat(route.open(500, false)).isTrue();
-        route.returned(DeliveryResult.of(List.of()), 1, true, 500, 501);
+        assertThat(route.tryAcquire(500, false)).isTrue();
+        route.recordResult(DeliveryResult.of(List.of()), 1, true, 500, 501);
         assertThat(route.areHorizonsDue(30_500)).isFalse();
         assertThat(route.areHorizonsDue(30_501)).isTrue();
     }

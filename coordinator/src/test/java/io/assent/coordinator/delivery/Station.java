@@ -21,7 +21,7 @@ import org.springframework.boot.context.properties.source.MapConfigurationProper
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
 
-/** Lanes with real HTTP, made by the same configuration as in a node, and what surrounds them. */
+/** Endpoint queues with real HTTP, made by the same configuration as in a node, and what surrounds them. */
 final class Station implements AutoCloseable {
 
     final SteadyClock clock = new SteadyClock();
@@ -30,9 +30,9 @@ final class Station implements AutoCloseable {
     final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
     final List<String> forbidden = new CopyOnWriteArrayList<>();
     final List<String> horizons = new CopyOnWriteArrayList<>();
-    final Lanes lanes;
+    final EndpointQueues lanes;
 
-    /** Lanes with these settings, given as names below {@code assent.delivery.} and values, in turns. */
+    /** Endpoint queues with these settings, given as names below {@code assent.delivery.} and values, in turns. */
     Station(String... settings) {
         this(new DefaultSslBundleRegistry(), Credentials.none(), settings);
     }

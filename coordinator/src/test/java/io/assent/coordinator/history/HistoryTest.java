@@ -120,8 +120,8 @@ class HistoryTest {
 
         History after = open(Selection.ALL, directory);
 
-        assertThat(after.find(id(1))).contains(new Finished(ended(1, null), TIMELINE));
-        assertThat(after.find(id(2))).contains(new Finished(aborted, TIMELINE));
+        assertThat(after.find(id(1))).contains(new FinishedTransaction(ended(1, null), TIMELINE));
+        assertThat(after.find(id(2))).contains(new FinishedTransaction(aborted, TIMELINE));
         assertThat(after.find(id(3))).isEmpty();
         assertThat(newestFirst(after)).containsExactly(id(2), id(1));
     }
@@ -145,7 +145,8 @@ class HistoryTest {
         history.destroy();
 
         assertThat(history.find(id(1)).orElseThrow().transaction().heuristics()).containsExactly(resolved);
-        assertThat(history.find(id(1)).orElseThrow().told().complete()).isTrue();
+        assertThat(history.find(id(1)).orElseThrow().reportedTimeline().complete())
+                .isTrue();
         List<Transaction> seen = new ArrayList<>();
         history.look(
                 0,
@@ -159,7 +160,7 @@ class HistoryTest {
     void whatALaterLeaderMayHaveSeenResolvedIsNotCalledComplete() {
         HeuristicOutcome open = new HeuristicOutcome("bank-a", HeuristicKind.ROLLBACK, false);
 
-        Timeline told = new Finished(ended(1, null, open), TIMELINE).told();
+        Timeline told = new FinishedTransaction(ended(1, null, open), TIMELINE).reportedTimeline();
 
         assertThat(told).isEqualTo(new Timeline(TIMELINE.events(), false));
     }
@@ -303,7 +304,7 @@ class HistoryTest {
                 int first = batch * 100;
                 store.write(
                         IntStream.range(first, first + 100)
-                                .mapToObj(number -> new Finished(ended(number, null), TIMELINE))
+                                .mapToObj(number -> new FinishedTransaction(ended(number, null), TIMELINE))
                                 .toList(),
                         NOW + batch);
             }

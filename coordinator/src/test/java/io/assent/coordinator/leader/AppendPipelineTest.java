@@ -57,7 +57,7 @@ class AppendPipelineTest {
         pipeline.add(aborted(3));
         pipeline.flush(1);
         assertThat(log.pending).hasSize(1);
-        assertThat(pipeline.millisUntilResume(1)).isEqualTo(1);
+        assertThat(pipeline.millisUntilFlush(1)).isEqualTo(1);
 
         pipeline.flush(2);
 
@@ -81,8 +81,8 @@ class AppendPipelineTest {
         assertThat(log.pending)
                 .hasSize(MOST_IN_FLIGHT)
                 .allSatisfy(batch -> assertThat(batch.records()).hasSize(MOST_RECORDS));
-        assertThat(pipeline.pending()).isEqualTo(MOST_RECORDS);
-        assertThat(pipeline.millisUntilResume(0)).isEqualTo(Long.MAX_VALUE);
+        assertThat(pipeline.pendingCount()).isEqualTo(MOST_RECORDS);
+        assertThat(pipeline.millisUntilFlush(0)).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
@@ -90,7 +90,7 @@ class AppendPipelineTest {
         pipeline.add(acknowledged(1));
         pipeline.flush(100);
         assertThat(log.pending).isEmpty();
-        assertThat(pipeline.millisUntilResume(100)).isEqualTo(20);
+        assertThat(pipeline.millisUntilFlush(100)).isEqualTo(20);
         pipeline.add(aborted(2));
         pipeline.flush(105);
         assertThat(log.pending.remove().records()).containsExactly(acknowledged(1), aborted(2));
@@ -107,7 +107,7 @@ class AppendPipelineTest {
     @Test
     void somebodyMayComeToWaitForARecord() {
         pipeline.add(acknowledged(1));
-        pipeline.hurry();
+        pipeline.markAwaited();
         pipeline.flush(0);
         assertThat(log.pending).hasSize(1);
     }
@@ -157,7 +157,7 @@ class AppendPipelineTest {
         AppendPipeline.Batch batch = pipeline.finish(log.pending.remove().id());
         assertThat(batch).isNotNull();
 
-        pipeline.again(batch, false, 0);
+        pipeline.requeue(batch, false, 0);
         pipeline.flush(9);
         assertThat(log.pending).isEmpty();
         pipeline.flush(10);

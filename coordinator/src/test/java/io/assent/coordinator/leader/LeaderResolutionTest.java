@@ -191,7 +191,7 @@ class LeaderResolutionTest {
         assertThat(answer.join())
                 .isInstanceOfSatisfying(
                         LeaderAnswer.Refused.class,
-                        refused -> assertThat(refused.why()).isEqualTo(RequestRefusal.NOTHING_TO_RESOLVE));
+                        refused -> assertThat(refused.reason()).isEqualTo(RequestRefusal.NOTHING_TO_RESOLVE));
     }
 
     @Test

@@ -139,7 +139,7 @@ class LeaderTakeOverTest {
         assertThat(stage.delivery.takenBack).isEmpty();
         assertThat(stage.leader.table().entries())
                 .singleElement()
-                .extracting(entry -> entry.show().branches().getFirst().lastError())
+                .extracting(entry -> entry.toView().branches().getFirst().lastError())
                 .asString()
                 .contains("EXPIRED");
     }
@@ -297,7 +297,7 @@ class LeaderTakeOverTest {
         large.lead(2);
 
         assertThat(large.sent()).hasSizeLessThan(ids.size());
-        assertThat(large.leader.millisToNextWork()).isZero();
+        assertThat(large.leader.millisUntilNextTask()).isZero();
         large.turn();
         assertThat(large.leader.table().size()).isEqualTo(ids.size());
     }

@@ -154,7 +154,7 @@ class LeaderTest {
         assertThat(stage.abort(id).join())
                 .isInstanceOfSatisfying(
                         LeaderAnswer.Refused.class,
-                        refused -> assertThat(refused.why()).isEqualTo(RequestRefusal.ALREADY_COMMITTED));
+                        refused -> assertThat(refused.reason()).isEqualTo(RequestRefusal.ALREADY_COMMITTED));
     }
 
     @Test

@@ -39,15 +39,15 @@ class MailboxTest {
     @Test
     void endingsHavePlacesOfTheirOwnAndComeFirst() {
         List<Request> taken = List.of(barrier(), barrier());
-        assertOverloaded(barrier().answer());
+        assertOverloaded(barrier().response());
         Request ending = abort();
-        assertOverloaded(abort().answer());
+        assertOverloaded(abort().response());
 
         List<Request> drained = new ArrayList<>();
         mailbox.drain(notification -> {}, drained::add);
 
         assertThat(drained).containsExactly(ending, taken.get(0), taken.get(1));
-        assertThat(taken).noneMatch(request -> request.answer().isDone());
+        assertThat(taken).noneMatch(request -> request.response().isDone());
     }
 
     @Test

@@ -22,7 +22,7 @@ class ReplicaRegistrationTest {
     }
 
     private Optional<LogRecord> due(long now) {
-        Optional<LogRecord> record = registration.due(now, log.state, log);
+        Optional<LogRecord> record = registration.pollRecord(now, log.state, log);
         record.ifPresent(due -> log.state.apply(due, 1));
         return record;
     }
@@ -56,6 +56,6 @@ class ReplicaRegistrationTest {
         log.replicas = List.of(replica("n1", 5L));
 
         assertThat(due(1_000)).isEmpty();
-        assertThat(registration.next()).isEqualTo(Long.MAX_VALUE);
+        assertThat(registration.nextCheckAt()).isEqualTo(Long.MAX_VALUE);
     }
 }

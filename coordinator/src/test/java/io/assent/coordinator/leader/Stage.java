@@ -114,7 +114,7 @@ final class Stage {
     /** One turn of the loop. */
     void turn() {
         mailbox.drain(this::tell, leader::handle);
-        deposed = leader.work();
+        deposed = leader.runIteration();
     }
 
     private void tell(Notification notification) {
@@ -143,7 +143,7 @@ final class Stage {
     private CompletableFuture<LeaderAnswer> ask(Request request) {
         leader.handle(request);
         turn();
-        return request.answer();
+        return request.response();
     }
 
     CompletableFuture<LeaderAnswer> askToBegin(Group.Begin begin) {
@@ -353,7 +353,7 @@ final class Stage {
         }
     }
 
-    /** Lanes that take as many messages as the test lets them. */
+    /** Endpoint queues that take as many messages as the test lets them. */
     static final class ScriptedDelivery implements Delivery {
         final List<Message> offered = new ArrayList<>();
         final List<Delivery.Listener> withdrawn = new ArrayList<>();

@@ -47,7 +47,7 @@ final class TimelineCost {
         CompactTimeline timeline = new CompactTimeline();
         timeline.add(now, Timeline.Type.BEGUN, null, null);
         for (int i = 0; i < steps.size(); i++) {
-            TimelineRules.note(timeline, before.get(i), steps.get(i), now + i);
+            TimelineRecorder.recordStep(timeline, before.get(i), steps.get(i), now + i);
         }
         return timeline;
     }

@@ -227,7 +227,7 @@ class TimelineTest {
         }
 
         List<Timeline.Event> events = timeline.read().events();
-        assertThat(events).hasSizeBetween(1_000, CompactTimeline.MOST_BYTES);
+        assertThat(events).hasSizeBetween(1_000, CompactTimeline.MAX_BYTES);
         assertThat(events.getLast()).isEqualTo(new Timeline.Event(5_000_000, Timeline.Type.VOTED, "a", "YES"));
     }
 }

@@ -46,7 +46,7 @@ class BackupFileTest {
         BackupFile backup = BackupFile.read(file(firstFormat()));
 
         GroupState state = backup.state();
-        assertThat(backup.at()).isEqualTo(TermIndex.valueOf(1, 12));
+        assertThat(backup.position()).isEqualTo(TermIndex.valueOf(1, 12));
         assertThat(state.earlier())
                 .singleElement()
                 .extracting(EarlierIncarnation::lastTerm)

@@ -88,37 +88,37 @@ class GroupStateMachineTest {
 
     private final class ToldHooks implements GroupStateMachine.Hooks {
         @Override
-        public @Nullable PendingBatch requested(RaftClientRequest request) {
+        public @Nullable PendingBatch findPendingBatch(RaftClientRequest request) {
             return null;
         }
 
         @Override
-        public void applied(LogEntry entry, TermIndex at, List<ApplyResult> facts) {
+        public void onApplied(LogEntry entry, TermIndex at, List<ApplyResult> facts) {
             told.add("applied " + at.getIndex() + " " + facts);
         }
 
         @Override
-        public void ready(long term) {
+        public void onLeaderReady(long term) {
             told.add("ready " + term + " at " + machine.state().lastTerm());
         }
 
         @Override
-        public void notLeading() {
+        public void onNotLeader() {
             told.add("not leading");
         }
 
         @Override
-        public void frozen(TermIndex at, Throwable cause) {
+        public void onApplyFailed(TermIndex at, Throwable cause) {
             told.add("frozen " + at.getIndex());
         }
 
         @Override
-        public void logFailed(@Nullable Throwable cause) {
+        public void onLogFailed(@Nullable Throwable cause) {
             told.add("failed");
         }
 
         @Override
-        public void closed() {
+        public void onClosed() {
             told.add("closed");
         }
     }

@@ -22,7 +22,7 @@ class LogPropertiesTest {
 
     @Test
     void theDefaultsKeepWhatIsAcknowledged() {
-        var settings = EngineSettings.of(LogCluster.properties(Map.of()), new Topology.Peer("n1", "127.0.0.1:0"));
+        var settings = RatisSettings.of(LogCluster.properties(Map.of()), new Topology.Peer("n1", "127.0.0.1:0"));
 
         assertThat(RaftServerConfigKeys.Log.unsafeFlushEnabled(settings)).isFalse();
         assertThat(RaftServerConfigKeys.Log.asyncFlushEnabled(settings)).isFalse();

@@ -115,7 +115,7 @@ class MembershipTest {
 
     @Test
     void aNewReplicaComesInOnlyWhenTheLostOneHasLeft() {
-        assertThat(ask(0, victim, ReplicaId.anotherOf("n" + victim)).obstacle())
+        assertThat(ask(0, victim, ReplicaId.generate("n" + victim)).obstacle())
                 .contains("n" + victim + ", which must be removed first");
     }
 

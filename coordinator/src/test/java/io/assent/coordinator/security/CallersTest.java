@@ -57,8 +57,8 @@ class CallersTest {
     void whereThereIsNoSecretEverybodyMayDoEverything() {
         Callers callers = TestSecurity.callers(settings(null, null));
 
-        assertThat(callers.needSecret()).isFalse();
-        assertThat(callers.identify(null)).isEqualTo(Caller.ANYBODY);
+        assertThat(callers.requiresAuthentication()).isFalse();
+        assertThat(callers.identify(null)).isEqualTo(Caller.UNRESTRICTED);
         assertThat(callers.nodeAuthorization()).isEmpty();
     }
 
@@ -69,7 +69,7 @@ class CallersTest {
         assertThat(callers.identify("Bearer " + SECRET)).isEqualTo(Caller.SHARED);
         assertThat(callers.identify("bearer  " + SECRET)).isEqualTo(Caller.SHARED);
         assertThat(callers.identify(callers.nodeAuthorization().orElseThrow())).isEqualTo(Caller.SHARED);
-        assertThat(Caller.SHARED.mayDoEverything()).isTrue();
+        assertThat(Caller.SHARED.hasAllPermissions()).isTrue();
         assertThat(callers.identify(null)).isNull();
         assertThat(callers.identify(SECRET)).isNull();
         assertThat(callers.identify("Bearer ")).isNull();

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 final class AcceptorConnection {
 
     private final int group;
-    private final AcceptorList.Entry to;
+    private final AcceptorList.Entry target;
     private final NodeClient client;
     private final BatchQueue<String, Call> queue =
             new BatchQueue<>(this::send, call -> call.reply().isDone());
@@ -29,16 +29,16 @@ final class AcceptorConnection {
     /**
      * Creates a connection.
      *
-     * @param to the remote acceptor and its node's URL; for reports, the local acceptor and the leader's URL
+     * @param target the remote acceptor and its node's URL; for reports, the local acceptor and the leader's URL
      */
-    AcceptorConnection(int group, AcceptorList.Entry to, NodeClient client) {
+    AcceptorConnection(int group, AcceptorList.Entry target, NodeClient client) {
         this.group = group;
-        this.to = to;
+        this.target = target;
         this.client = client;
     }
 
     /** Sends a request. A caller that stops waiting should complete the future, which discards an unsent request. */
-    CompletableFuture<AcceptorReply> ask(AcceptorRequest request) {
+    CompletableFuture<AcceptorReply> submit(AcceptorRequest request) {
         try {
             return offer(AcceptorJson.path(request), request);
         } catch (IllegalArgumentException e) {
@@ -56,21 +56,21 @@ final class AcceptorConnection {
         if (!queue.offer(path, call, AcceptorJson.LENIENT.writeValueAsBytes(call.json()).length + 1)) {
             call.reply()
                     .completeExceptionally(
-                            new RejectedExecutionException("Too many requests are queued for acceptor " + to.id()));
+                            new RejectedExecutionException("Too many requests are queued for acceptor " + target.id()));
         }
         return call.reply();
     }
 
     private CompletionStage<?> send(String path, List<Call> calls) {
         Calls body = new Calls(
-                to.id().replica(),
-                to.id().incarnationText(),
+                target.id().replica(),
+                target.id().incarnationText(),
                 group,
                 calls.stream().map(Call::json).toList());
-        return client.post(to.url(), path, AcceptorJson.LENIENT.writeValueAsBytes(body))
-                .thenAccept(answer -> {
+        return client.post(target.url(), path, AcceptorJson.LENIENT.writeValueAsBytes(body))
+                .thenAccept(response -> {
                     if (!path.equals(AcceptorJson.REPORTS)) {
-                        take(calls, answer);
+                        completeCalls(calls, response);
                     }
                 })
                 .whenComplete((done, failure) -> {
@@ -80,7 +80,7 @@ final class AcceptorConnection {
                 });
     }
 
-    private static void take(List<Call> calls, byte[] body) {
+    private static void completeCalls(List<Call> calls, byte[] body) {
         List<JsonNode> replies =
                 AcceptorJson.LENIENT.readValue(body, Replies.class).replies();
         if (replies == null || replies.size() != calls.size()) {
@@ -89,7 +89,7 @@ final class AcceptorConnection {
         for (int i = 0; i < calls.size(); i++) {
             Call call = calls.get(i);
             try {
-                call.reply().complete(AcceptorJson.reply(call.request(), replies.get(i)));
+                call.reply().complete(AcceptorJson.readReply(call.request(), replies.get(i)));
             } catch (IllegalArgumentException | JacksonException e) {
                 call.reply().completeExceptionally(e);
             }

@@ -49,17 +49,17 @@ import tools.jackson.databind.JsonNode;
 final class AcceptorController {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorController.class);
-    private static final int MOST_IN_REQUEST = 256;
-    private static final int LONGEST_BODY = 512 * 1024;
-    private static final long PATIENCE_SECONDS = 5;
+    private static final int MAX_ITEMS_PER_REQUEST = 256;
+    private static final int MAX_BODY_BYTES = 512 * 1024;
+    private static final long REPLY_TIMEOUT_SECONDS = 5;
 
     private final ClusterLayout layout;
-    private final OwnAcceptors own;
+    private final OwnAcceptors localAcceptors;
     private final AcceptorsByGroup acceptors;
 
-    AcceptorController(ClusterLayout layout, OwnAcceptors own, AcceptorsByGroup acceptors) {
+    AcceptorController(ClusterLayout layout, OwnAcceptors localAcceptors, AcceptorsByGroup acceptors) {
         this.layout = layout;
-        this.own = own;
+        this.localAcceptors = localAcceptors;
         this.acceptors = acceptors;
     }
 
@@ -73,34 +73,34 @@ final class AcceptorController {
     @PostMapping("/v1/acceptor/votes")
     VotesAnswerForm votes(@RequestBody(required = false) @Nullable VotesForm body, HttpServletRequest request) {
         @Nullable BufferedRequest buffered = WebUtils.getNativeRequest(request, BufferedRequest.class);
-        if (buffered != null && buffered.body().length > LONGEST_BODY) {
+        if (buffered != null && buffered.body().length > MAX_BODY_BYTES) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The body is longer than " + LONGEST_BODY + " bytes. Send the votes in several requests.");
+                    "The body is longer than " + MAX_BODY_BYTES + " bytes. Send the votes in several requests.");
         }
         VotesForm form = body == null ? new VotesForm(null, null, null) : body;
-        AcceptorId addressed = addressed(form.acceptor(), form.incarnation());
-        List<CastVote> cast = read("votes", form.votes(), this::vote);
+        AcceptorId addressed = parseAcceptorId(form.acceptor(), form.incarnation());
+        List<CastVote> castVotes = read("votes", form.votes(), this::parseVote);
         Caller caller = Caller.of(request);
-        cast.forEach(vote -> caller.requireToSpeakFor(vote.branch()));
+        castVotes.forEach(vote -> caller.requireToSpeakFor(vote.branch()));
         Map<Bundle, List<String>> bundles = new LinkedHashMap<>();
-        cast.forEach(vote ->
+        castVotes.forEach(vote ->
                 bundles.computeIfAbsent(vote.bundle(), any -> new ArrayList<>()).add(vote.branch()));
-        Map<Bundle, CompletableFuture<AcceptorReply>> asked = new LinkedHashMap<>();
+        Map<Bundle, CompletableFuture<AcceptorReply>> futures = new LinkedHashMap<>();
         bundles.forEach((bundle, prepared) -> {
-            OwnAcceptor acceptor = own.of(bundle.transaction().group());
+            OwnAcceptor acceptor = localAcceptors.of(bundle.transaction().group());
             if (acceptor != null) {
                 var votes = new AcceptorRequest.VoteBundle(bundle.transaction(), bundle.registered(), prepared);
-                asked.put(bundle, acceptor.submit(addressed, votes));
+                futures.put(bundle, acceptor.submit(addressed, votes));
             }
         });
-        await(asked.values()).forEach(reply -> tell(addressed, reply));
-        return new VotesAnswerForm(cast.stream()
-                .map(vote -> answer(vote, asked.get(vote.bundle())))
+        await(futures.values()).forEach(reply -> reportVotes(addressed, reply));
+        return new VotesAnswerForm(castVotes.stream()
+                .map(vote -> toResponseItem(vote, futures.get(vote.bundle())))
                 .toList());
     }
 
-    private CastVote vote(VotesForm.@Nullable Item vote, String field) {
+    private CastVote parseVote(VotesForm.@Nullable Item vote, String field) {
         String transaction = vote == null ? null : vote.transaction();
         if (vote == null || transaction == null) {
             throw RefusedRequestException.ofField(field + ".transaction", "is missing");
@@ -128,13 +128,13 @@ final class AcceptorController {
 
     /** Returns whether the ID is forged. This is checked first, so that a forged ID cannot cause a disk write. */
     private boolean isForged(TransactionId id) {
-        OwnAcceptor acceptor = own.of(id.group());
+        OwnAcceptor acceptor = localAcceptors.of(id.group());
         GroupState state = acceptor == null ? null : acceptor.log().state();
         IncarnationKey key = state == null || !state.isOfThisIncarnation(id) ? null : state.incarnationKey();
         return key != null && !id.isGenuine(key);
     }
 
-    private void tell(AcceptorId addressed, AcceptorReply reply) {
+    private void reportVotes(AcceptorId addressed, AcceptorReply reply) {
         if (reply instanceof AcceptorReply.VotesAccepted votes) {
             acceptors.find(votes.transaction().group()).ifPresent(group -> group.report(addressed, votes));
         } else if (reply instanceof AcceptorReply.Rejected rejected
@@ -146,8 +146,9 @@ final class AcceptorController {
         }
     }
 
-    private static VotesAnswerForm.Item answer(CastVote vote, @Nullable CompletableFuture<AcceptorReply> asked) {
-        AcceptorReply reply = asked == null ? null : asked.join();
+    private static VotesAnswerForm.Item toResponseItem(
+            CastVote vote, @Nullable CompletableFuture<AcceptorReply> futures) {
+        AcceptorReply reply = futures == null ? null : futures.join();
         return new VotesAnswerForm.Item(
                 vote.bundle().transaction().toString(),
                 vote.branch(),
@@ -169,7 +170,7 @@ final class AcceptorController {
     IdentityForm identity() {
         return new IdentityForm(
                 layout.self().id(),
-                own.all().stream().map(AcceptorController::identity).toList());
+                localAcceptors.all().stream().map(AcceptorController::identity).toList());
     }
 
     private static IdentityForm.Group identity(OwnAcceptor acceptor) {
@@ -179,7 +180,9 @@ final class AcceptorController {
                 acceptor.replica(),
                 self == null ? null : self.incarnationText(),
                 List.copyOf(acceptor.log().state().holders()),
-                acceptor.known().values().stream().map(IdentityForm.Known::of).toList());
+                acceptor.recordedIds().values().stream()
+                        .map(IdentityForm.Known::of)
+                        .toList());
     }
 
     /**
@@ -196,22 +199,22 @@ final class AcceptorController {
     })
     Replies ask(@RequestBody(required = false) @Nullable Calls body, HttpServletRequest request) {
         Calls calls = body == null ? new Calls(null, null, null, null) : body;
-        AcceptorId addressed = addressed(calls.acceptor(), calls.incarnation());
+        AcceptorId addressed = parseAcceptorId(calls.acceptor(), calls.incarnation());
         Integer group = calls.group();
-        OwnAcceptor acceptor = group == null ? null : own.of(group);
+        OwnAcceptor acceptor = group == null ? null : localAcceptors.of(group);
         if (acceptor == null) {
             throw RefusedRequestException.ofField("group", "must be a group that this node hosts");
         }
         String path = String.valueOf(request.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE));
-        List<CompletableFuture<AcceptorReply>> asked = read(path, calls).stream()
+        List<CompletableFuture<AcceptorReply>> futures = read(path, calls).stream()
                 .map(each -> acceptor.submit(addressed, each))
                 .toList();
         return new Replies(
-                await(asked).stream().<JsonNode>map(AcceptorJson::write).toList());
+                await(futures).stream().<JsonNode>map(AcceptorJson::write).toList());
     }
 
     private static List<AcceptorRequest> read(String path, Calls calls) {
-        return read("requests", calls.requests(), (json, field) -> AcceptorJson.request(path, json));
+        return read("requests", calls.requests(), (json, field) -> AcceptorJson.readRequest(path, json));
     }
 
     /** Receives, on behalf of the leader, an acceptor's report of the votes that it has accepted. */
@@ -220,19 +223,19 @@ final class AcceptorController {
     @ResponseStatus(HttpStatus.NO_CONTENT)
     void reports(@RequestBody(required = false) @Nullable Calls body) {
         Calls calls = body == null ? new Calls(null, null, null, null) : body;
-        AcceptorId by = addressed(calls.acceptor(), calls.incarnation());
+        AcceptorId sender = parseAcceptorId(calls.acceptor(), calls.incarnation());
         for (AcceptorRequest each : read(AcceptorJson.REPORTS, calls)) {
             if (each instanceof AcceptorRequest.VoteBundle votes) {
                 var accepted =
                         new AcceptorReply.VotesAccepted(votes.transaction(), votes.registered(), votes.prepared());
-                acceptors.find(votes.transaction().group()).ifPresent(group -> group.reported(by, accepted));
+                acceptors.find(votes.transaction().group()).ifPresent(group -> group.notifyListener(sender, accepted));
             }
         }
     }
 
     // Shared helpers
 
-    private static AcceptorId addressed(@Nullable String acceptor, @Nullable String incarnation) {
+    private static AcceptorId parseAcceptorId(@Nullable String acceptor, @Nullable String incarnation) {
         if (acceptor == null || acceptor.isEmpty()) {
             throw RefusedRequestException.ofField("acceptor", "is missing");
         }
@@ -253,10 +256,10 @@ final class AcceptorController {
         if (items == null) {
             throw RefusedRequestException.ofField(name, "is missing");
         }
-        if (items.size() > MOST_IN_REQUEST) {
+        if (items.size() > MAX_ITEMS_PER_REQUEST) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The request contains " + items.size() + " " + name + ", but the limit is " + MOST_IN_REQUEST
+                    "The request contains " + items.size() + " " + name + ", but the limit is " + MAX_ITEMS_PER_REQUEST
                             + ". Send them in several requests.");
         }
         List<T> read = new ArrayList<>(items.size());
@@ -281,12 +284,12 @@ final class AcceptorController {
     private static List<AcceptorReply> await(Collection<CompletableFuture<AcceptorReply>> replies) {
         try {
             CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
-                    .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                    .orTimeout(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .join();
             return replies.stream().map(CompletableFuture::join).toList();
         } catch (CompletionException e) {
             boolean overloaded = e.getCause() instanceof RejectedExecutionException;
-            String what = switch (e.getCause()) {
+            String problem = switch (e.getCause()) {
                 case RejectedExecutionException cause -> cause.getMessage();
                 case OwnAcceptor.NotOpenException cause -> cause.getMessage();
                 case TimeoutException cause -> "The acceptor's disk write timed out";
@@ -294,7 +297,8 @@ final class AcceptorController {
             };
             throw RefusedRequestException.of(
                     overloaded ? ProblemType.OVERLOADED : ProblemType.NOT_READY,
-                    what + ". Retry the same request after the Retry-After delay, or send it to the other acceptors.");
+                    problem
+                            + ". Retry the same request after the Retry-After delay, or send it to the other acceptors.");
         }
     }
 }

@@ -54,16 +54,16 @@ final class AcceptorJson {
     /** Tolerates unknown fields, which a later version may add to replies. */
     static final JsonMapper LENIENT = JsonMapper.shared();
 
-    private static final int LONGEST_PAGE = 1_024;
+    private static final int MAX_PAGE_SIZE = 1_024;
 
     /** The JSON fields of a {@link ParticipantAddress}. */
-    private static final Set<String> ADDRESS = Set.of("participant", "endpoint");
+    private static final Set<String> ADDRESS_FIELDS = Set.of("participant", "endpoint");
 
     /** The absolute maximum number of participants in a transaction, regardless of this node's configuration. */
-    private static final int MOST_PARTICIPANTS = 1_024;
+    private static final int MAX_PARTICIPANTS = 1_024;
 
     /** The maximum endpoint length. A longer string could not be persisted, which would stop the acceptor. */
-    private static final int LONGEST_ENDPOINT = 16_384;
+    private static final int MAX_ENDPOINT_LENGTH = 16_384;
 
     /**
      * A batch of requests of one type for one acceptor, or a batch of votes that the acceptor has accepted.
@@ -132,7 +132,7 @@ final class AcceptorJson {
      * @throws IllegalArgumentException if the request is invalid or has an unknown field
      * @throws JacksonException if a field is missing or has the wrong type
      */
-    static AcceptorRequest request(String path, JsonNode json) {
+    static AcceptorRequest readRequest(String path, JsonNode json) {
         AcceptorRequest request = switch (path) {
             case PROMISES -> new Phase1a(id(json, "transaction"), ballot(json, "ballot"));
             case ACCEPTANCES -> {
@@ -140,24 +140,25 @@ final class AcceptorJson {
                 yield new Phase2a(id(json, "transaction"), ballot(json, "ballot"), proposal);
             }
             case SEALS -> {
-                long incarnation = HexFormat.fromHexDigitsToLong(text(json, "incarnation"));
-                Horizon to = new Horizon(number(json, "term"), number(json, "sequence"));
-                long leaderTerm = number(json, "leaderTerm");
-                yield new Seal(incarnation, number(json, "fromTerm"), to, leaderTerm, ballot(json, "ballot"));
+                long incarnation = HexFormat.fromHexDigitsToLong(readString(json, "incarnation"));
+                Horizon to = new Horizon(readLong(json, "term"), readLong(json, "sequence"));
+                long leaderTerm = readLong(json, "leaderTerm");
+                yield new Seal(incarnation, readLong(json, "fromTerm"), to, leaderTerm, ballot(json, "ballot"));
             }
             case UNLEARNED -> {
-                int limit = Math.clamp(number(json, "limit"), 0, LONGEST_PAGE);
+                int limit = Math.clamp(readLong(json, "limit"), 0, MAX_PAGE_SIZE);
                 yield new ListUnlearned(json.has("after") ? id(json, "after") : null, limit);
             }
             default ->
-                new VoteBundle(id(json, "transaction"), participants(json), texts(json, "prepared", text -> text));
+                new VoteBundle(
+                        id(json, "transaction"), participants(json), readStrings(json, "prepared", text -> text));
         };
         // Reject unknown fields, so that a request from a later version is never partially executed.
-        boolean known = write(request).propertyNames().containsAll(json.propertyNames())
+        boolean allFieldsKnown = write(request).propertyNames().containsAll(json.propertyNames())
                 && json.path("participants")
                         .valueStream()
-                        .allMatch(address -> ADDRESS.containsAll(address.propertyNames()));
-        if (!known) {
+                        .allMatch(address -> ADDRESS_FIELDS.containsAll(address.propertyNames()));
+        if (!allFieldsKnown) {
             throw new IllegalArgumentException("it has an unknown field");
         }
         return request;
@@ -189,38 +190,40 @@ final class AcceptorJson {
      * @throws IllegalArgumentException if the reply does not match the request type
      * @throws JacksonException if a field is missing or has the wrong type
      */
-    static AcceptorReply reply(AcceptorRequest asked, JsonNode json) {
-        String type = text(json, "type");
+    static AcceptorReply readReply(AcceptorRequest request, JsonNode json) {
+        String type = readString(json, "type");
         if (type.equals("MISADDRESSED")) {
-            return new AcceptorReply.Misaddressed(AcceptorId.of(text(json, "acceptor"), text(json, "incarnation")));
+            return new AcceptorReply.Misaddressed(
+                    AcceptorId.of(readString(json, "acceptor"), readString(json, "incarnation")));
         }
-        return switch (asked) {
+        return switch (request) {
             case OfTransaction r
             when type.equals("REFUSED") -> new AcceptorReply.Refused(r.transaction(), ballot(json, "promised"));
             case OfTransaction r
             when type.equals("REJECTED") ->
-                new AcceptorReply.Rejected(r.transaction(), AcceptorReply.Reason.valueOf(text(json, "reason")));
+                new AcceptorReply.Rejected(r.transaction(), AcceptorReply.Reason.valueOf(readString(json, "reason")));
             case VoteBundle r
             when type.equals("VOTES_ACCEPTED") ->
                 new AcceptorReply.VotesAccepted(r.transaction(), r.registered(), r.prepared());
-            case Phase1a r when type.equals("PROMISED") -> promise(r, json);
+            case Phase1a r when type.equals("PROMISED") -> readPromise(r, json);
             case Phase2a r when type.equals("ACCEPTED") -> new AcceptorReply.Phase2b(r.transaction(), r.ballot());
             case Seal r
-            when type.equals("SEALED") -> new AcceptorReply.Sealed(r, texts(json, "held", TransactionId::parse));
+            when type.equals("SEALED") -> new AcceptorReply.Sealed(r, readStrings(json, "held", TransactionId::parse));
             case Seal r when type.equals("SEAL_REFUSED") -> new AcceptorReply.SealRefused(r, ballot(json, "promised"));
             case ListUnlearned r
-            when type.equals("UNLEARNED") -> new AcceptorReply.Unlearned(texts(json, "held", TransactionId::parse));
-            default -> throw new IllegalArgumentException(type + " is not a valid reply to " + asked);
+            when type.equals("UNLEARNED") ->
+                new AcceptorReply.Unlearned(readStrings(json, "held", TransactionId::parse));
+            default -> throw new IllegalArgumentException(type + " is not a valid reply to " + request);
         };
     }
 
-    private static AcceptorReply promise(Phase1a asked, JsonNode json) {
+    private static AcceptorReply readPromise(Phase1a request, JsonNode json) {
         JsonNode accepted = json.path("registrar");
         Acceptance<RegistrarValue> registrar =
                 json.has("registrar") ? new Acceptance<>(ballot(accepted, "ballot"), registrar(accepted)) : null;
         SortedMap<String, Acceptance<BranchValue>> branches =
                 branches(json, it -> new Acceptance<>(ballot(it, "ballot"), value(it.required("value"))));
-        return new AcceptorReply.Phase1b(asked.transaction(), asked.ballot(), registrar, branches);
+        return new AcceptorReply.Phase1b(request.transaction(), request.ballot(), registrar, branches);
     }
 
     // Field values
@@ -229,7 +232,7 @@ final class AcceptorJson {
     private static ObjectNode json(@Nullable Object... fields) {
         ObjectNode json = LENIENT.createObjectNode();
         for (int i = 0; i < fields.length; i += 2) {
-            Object value = written(fields[i + 1]);
+            Object value = toJsonValue(fields[i + 1]);
             if (value != null) {
                 json.putPOJO(String.valueOf(fields[i]), value);
             }
@@ -237,19 +240,19 @@ final class AcceptorJson {
         return json;
     }
 
-    private static @Nullable Object written(@Nullable Object value) {
+    private static @Nullable Object toJsonValue(@Nullable Object value) {
         return switch (value) {
             case TransactionId id -> id.toString();
             case Ballot ballot -> ballot.number();
             case Address address -> new ParticipantAddress(address.participant(), address.endpoint());
-            case Registered registered -> written(registered.participants());
+            case Registered registered -> toJsonValue(registered.participants());
             case RegistrarValue.Aborted none -> null;
             case Acceptance<?> it ->
                 json("ballot", it.ballot(), it.value() instanceof BranchValue ? "value" : "participants", it.value());
-            case List<?> list -> list.stream().map(AcceptorJson::written).toList();
+            case List<?> list -> list.stream().map(AcceptorJson::toJsonValue).toList();
             case Map<?, ?> map -> {
                 Map<Object, @Nullable Object> all = new TreeMap<>();
-                map.forEach((name, it) -> all.put(name, written(it)));
+                map.forEach((name, it) -> all.put(name, toJsonValue(it)));
                 yield all;
             }
             case null, default -> value;
@@ -272,26 +275,26 @@ final class AcceptorJson {
      *     malformed id, or has a missing or overlong endpoint
      */
     static Registered participants(@Nullable List<ParticipantAddress> addresses) {
-        if (addresses == null || addresses.isEmpty() || addresses.size() > MOST_PARTICIPANTS) {
-            throw new IllegalArgumentException("must list between 1 and " + MOST_PARTICIPANTS + " participants");
+        if (addresses == null || addresses.isEmpty() || addresses.size() > MAX_PARTICIPANTS) {
+            throw new IllegalArgumentException("must list between 1 and " + MAX_PARTICIPANTS + " participants");
         }
-        List<Address> read = new ArrayList<>(addresses.size());
+        List<Address> parsed = new ArrayList<>(addresses.size());
         for (@Nullable ParticipantAddress address : addresses) {
             String participant = address == null ? null : address.participant();
             String endpoint = address == null ? null : address.endpoint();
             if (participant == null || !Member.isParticipantId(participant)) {
                 throw new IllegalArgumentException("must contain a valid ID for each participant");
             }
-            if (endpoint == null || endpoint.length() > LONGEST_ENDPOINT) {
+            if (endpoint == null || endpoint.length() > MAX_ENDPOINT_LENGTH) {
                 throw new IllegalArgumentException("must contain an endpoint for " + participant + " of at most "
-                        + LONGEST_ENDPOINT + " characters");
+                        + MAX_ENDPOINT_LENGTH + " characters");
             }
-            read.add(new Address(participant, endpoint));
+            parsed.add(new Address(participant, endpoint));
         }
-        if (read.stream().map(Address::participant).distinct().count() != read.size()) {
+        if (parsed.stream().map(Address::participant).distinct().count() != parsed.size()) {
             throw new IllegalArgumentException("must list each participant only once");
         }
-        return new Registered(read);
+        return new Registered(parsed);
     }
 
     private static <T> SortedMap<String, T> branches(JsonNode json, Function<JsonNode, T> value) {
@@ -301,31 +304,31 @@ final class AcceptorJson {
     }
 
     private static BranchValue value(JsonNode json) {
-        return BranchValue.valueOf(text(json));
+        return BranchValue.valueOf(readString(json));
     }
 
     private static Ballot ballot(JsonNode json, String field) {
-        return new Ballot(number(json, field));
+        return new Ballot(readLong(json, field));
     }
 
-    private static long number(JsonNode json, String field) {
+    private static long readLong(JsonNode json, String field) {
         return json.required(field).longValue();
     }
 
     private static TransactionId id(JsonNode json, String field) {
-        return TransactionId.parse(text(json, field));
+        return TransactionId.parse(readString(json, field));
     }
 
-    private static <T> List<T> texts(JsonNode json, String field, Function<String, T> value) {
+    private static <T> List<T> readStrings(JsonNode json, String field, Function<String, T> value) {
         Stream<JsonNode> all = json.required(field).asArray().valueStream();
-        return all.map(it -> value.apply(text(it))).toList();
+        return all.map(it -> value.apply(readString(it))).toList();
     }
 
-    private static String text(JsonNode json, String field) {
-        return text(json.required(field));
+    private static String readString(JsonNode json, String field) {
+        return readString(json.required(field));
     }
 
-    private static String text(JsonNode json) {
+    private static String readString(JsonNode json) {
         return json.stringValueOpt().orElseThrow(() -> new IllegalArgumentException(json + " is not a string"));
     }
 }

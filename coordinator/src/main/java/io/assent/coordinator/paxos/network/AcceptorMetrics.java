@@ -25,7 +25,7 @@ final class AcceptorMetrics {
     }
 
     /** Registers the gauge for the number of transactions that an acceptor holds. */
-    void show(int group, AcceptorStore store) {
+    void registerGauge(int group, AcceptorStore store) {
         Gauge.builder("assent.acceptor.transactions", store, AcceptorStore::transactions)
                 .description("Transactions for which this node's acceptor holds votes or promises")
                 .tag("group", Integer.toString(group))
@@ -36,7 +36,7 @@ final class AcceptorMetrics {
     /** Counts a request by kind and result when it completes, and returns a future with the same result. */
     CompletableFuture<AcceptorReply> count(AcceptorRequest request, CompletableFuture<AcceptorReply> reply) {
         return reply.whenComplete(
-                (answer, failure) -> requests.computeIfAbsent(List.of(kind(request), result(answer)), this::counter)
+                (response, failure) -> requests.computeIfAbsent(List.of(kind(request), result(response)), this::counter)
                         .increment());
     }
 

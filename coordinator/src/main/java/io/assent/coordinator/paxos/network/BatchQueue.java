@@ -20,19 +20,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchQueue<K, T> {
 
-    private static final int MOST_UNDER_WAY = 4;
-    private static final int MOST_WAITING = 4_096;
-    private static final int MOST_IN_BATCH = 256;
+    private static final int MAX_IN_FLIGHT = 4;
+    private static final int MAX_WAITING = 4_096;
+    private static final int MAX_BATCH_ITEMS = 256;
 
     /** The maximum size of a batch's items. Below the receiver's limit, to leave room for the envelope. */
-    private static final int MOST_BYTES = 480 * 1024;
+    private static final int MAX_BATCH_BYTES = 480 * 1024;
 
     private final BiFunction<K, List<T>, CompletionStage<?>> sender;
-    private final Predicate<T> unwanted;
-    private final Deque<Waiting<K, T>> waiting = new ArrayDeque<>();
-    private int underWay;
+    private final Predicate<T> discardable;
+    private final Deque<QueuedItem<K, T>> waiting = new ArrayDeque<>();
+    private int inFlight;
 
-    private record Waiting<K, T>(K kind, T item, int bytes) {}
+    private record QueuedItem<K, T>(K kind, T item, int bytes) {}
 
     private record Batch<K, T>(K kind, List<T> items) {}
 
@@ -40,11 +40,11 @@ final class BatchQueue<K, T> {
      * Creates an empty queue.
      *
      * @param sender sends a batch; the request is in flight until the returned stage completes, normally or not
-     * @param unwanted tests whether an item is no longer awaited and can be discarded
+     * @param discardable tests whether an item is no longer awaited and can be discarded
      */
-    BatchQueue(BiFunction<K, List<T>, CompletionStage<?>> sender, Predicate<T> unwanted) {
+    BatchQueue(BiFunction<K, List<T>, CompletionStage<?>> sender, Predicate<T> discardable) {
         this.sender = sender;
-        this.unwanted = unwanted;
+        this.discardable = discardable;
     }
 
     /**
@@ -54,23 +54,23 @@ final class BatchQueue<K, T> {
      * @return false if the queue is full and the item was rejected
      */
     boolean offer(K kind, T item, int bytes) {
-        boolean taken = add(new Waiting<>(kind, item, bytes));
+        boolean accepted = add(new QueuedItem<>(kind, item, bytes));
         send();
-        return taken;
+        return accepted;
     }
 
-    private synchronized boolean add(Waiting<K, T> one) {
-        if (waiting.size() >= MOST_WAITING) {
-            waiting.removeIf(each -> unwanted.test(each.item()));
+    private synchronized boolean add(QueuedItem<K, T> entry) {
+        if (waiting.size() >= MAX_WAITING) {
+            waiting.removeIf(each -> discardable.test(each.item()));
         }
-        return waiting.size() < MOST_WAITING && waiting.add(one);
+        return waiting.size() < MAX_WAITING && waiting.add(entry);
     }
 
     private void send() {
-        for (Batch<K, T> batch = next(); batch != null; batch = next()) {
-            sender.apply(batch.kind(), batch.items()).whenComplete((answer, failure) -> {
+        for (Batch<K, T> batch = pollBatch(); batch != null; batch = pollBatch()) {
+            sender.apply(batch.kind(), batch.items()).whenComplete((response, failure) -> {
                 synchronized (this) {
-                    underWay--;
+                    inFlight--;
                 }
                 send();
             });
@@ -78,27 +78,27 @@ final class BatchQueue<K, T> {
     }
 
     /** Takes the oldest item and as many of the same kind as fit. Returns null if nothing can be sent now. */
-    private synchronized @Nullable Batch<K, T> next() {
-        if (underWay >= MOST_UNDER_WAY) {
+    private synchronized @Nullable Batch<K, T> pollBatch() {
+        if (inFlight >= MAX_IN_FLIGHT) {
             return null;
         }
-        waiting.removeIf(each -> unwanted.test(each.item()));
-        Waiting<K, T> oldest = waiting.peek();
+        waiting.removeIf(each -> discardable.test(each.item()));
+        QueuedItem<K, T> oldest = waiting.peek();
         if (oldest == null) {
             return null;
         }
         List<T> items = new ArrayList<>();
-        int room = MOST_BYTES;
-        for (var each = waiting.iterator(); each.hasNext() && items.size() < MOST_IN_BATCH; ) {
-            Waiting<K, T> candidate = each.next();
-            boolean fits = items.isEmpty() || candidate.bytes() <= room;
+        int remainingBytes = MAX_BATCH_BYTES;
+        for (var each = waiting.iterator(); each.hasNext() && items.size() < MAX_BATCH_ITEMS; ) {
+            QueuedItem<K, T> candidate = each.next();
+            boolean fits = items.isEmpty() || candidate.bytes() <= remainingBytes;
             if (candidate.kind().equals(oldest.kind()) && fits) {
                 each.remove();
                 items.add(candidate.item());
-                room -= candidate.bytes();
+                remainingBytes -= candidate.bytes();
             }
         }
-        underWay++;
+        inFlight++;
         return new Batch<>(oldest.kind(), items);
     }
 }

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link Acceptors} for one group, calling the local acceptor directly and the others over HTTP. */
 final class GroupAcceptors implements Acceptors {
 
-    private final OwnAcceptor own;
+    private final OwnAcceptor localAcceptor;
     private final ClusterLayout layout;
     private final OwnUrl ownUrl;
     private final NodeClient client;
     private final Map<AcceptorList.Entry, AcceptorConnection> connections = new ConcurrentHashMap<>();
-    private volatile BiConsumer<AcceptorId, AcceptorReply.VotesAccepted> listener = (by, votes) -> {};
+    private volatile BiConsumer<AcceptorId, AcceptorReply.VotesAccepted> listener = (acceptorId, votes) -> {};
 
-    GroupAcceptors(OwnAcceptor own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client) {
-        this.own = own;
+    GroupAcceptors(OwnAcceptor localAcceptor, ClusterLayout layout, OwnUrl ownUrl, NodeClient client) {
+        this.localAcceptor = localAcceptor;
         this.layout = layout;
         this.ownUrl = ownUrl;
         this.client = client;
@@ -37,42 +37,44 @@ final class GroupAcceptors implements Acceptors {
 
     @Override
     public @Nullable AcceptorId self() {
-        return own.self();
+        return localAcceptor.self();
     }
 
     @Override
     public CompletableFuture<Optional<AcceptorList>> discover() {
-        List<CompletableFuture<Optional<AcceptorList.Entry>>> asked =
-                own.log().status().replicas().stream().map(this::discover).toList();
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).thenApply(done -> {
-            List<AcceptorList.Entry> found = new ArrayList<>();
-            asked.forEach(each -> each.join().ifPresent(found::add));
-            return found.size() == asked.size() ? Optional.of(new AcceptorList(found)) : Optional.empty();
-        });
+        List<CompletableFuture<Optional<AcceptorList.Entry>>> futures = localAcceptor.log().status().replicas().stream()
+                .map(this::discover)
+                .toList();
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+                .thenApply(done -> {
+                    List<AcceptorList.Entry> entries = new ArrayList<>();
+                    futures.forEach(each -> each.join().ifPresent(entries::add));
+                    return entries.size() == futures.size() ? Optional.of(new AcceptorList(entries)) : Optional.empty();
+                });
     }
 
     private CompletableFuture<Optional<AcceptorList.Entry>> discover(Log.Replica replica) {
         String url = layout.node(replica.node()).map(ClusterLayout.Node::url).orElse(null);
         if (replica.node().equals(layout.self().id()) || url == null) {
             return CompletableFuture.completedFuture(
-                    Optional.ofNullable(own.self()).map(self -> new AcceptorList.Entry(self, ownUrl.get())));
+                    Optional.ofNullable(localAcceptor.self()).map(self -> new AcceptorList.Entry(self, ownUrl.get())));
         }
         return client.identity(url)
-                .thenApply(told -> told.flatMap(who -> who.acceptorOf(own.group()))
+                .thenApply(identity -> identity.flatMap(form -> form.acceptorOf(localAcceptor.group()))
                         .filter(id -> id.replica().equals(replica.id()))
                         .map(id -> new AcceptorList.Entry(id, url)));
     }
 
     @Override
     public CompletableFuture<AcceptorReply> ask(AcceptorList.Entry to, AcceptorRequest request) {
-        CompletableFuture<AcceptorReply> reply = to.id().replica().equals(own.replica())
-                ? own.submit(to.id(), request)
-                : connection(to).ask(request);
-        return reply.orTimeout(NodeClient.PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        CompletableFuture<AcceptorReply> reply = to.id().replica().equals(localAcceptor.replica())
+                ? localAcceptor.submit(to.id(), request)
+                : connection(to).submit(request);
+        return reply.orTimeout(NodeClient.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private AcceptorConnection connection(AcceptorList.Entry to) {
-        return connections.computeIfAbsent(to, entry -> new AcceptorConnection(own.group(), entry, client));
+        return connections.computeIfAbsent(to, entry -> new AcceptorConnection(localAcceptor.group(), entry, client));
     }
 
     @Override
@@ -81,8 +83,8 @@ final class GroupAcceptors implements Acceptors {
     }
 
     /** Notifies the local leader, if any, of votes that one of the group's acceptors has accepted. */
-    void reported(AcceptorId by, AcceptorReply.VotesAccepted votes) {
-        listener.accept(by, votes);
+    void notifyListener(AcceptorId acceptorId, AcceptorReply.VotesAccepted votes) {
+        listener.accept(acceptorId, votes);
     }
 
     /**
@@ -90,14 +92,14 @@ final class GroupAcceptors implements Acceptors {
      * best-effort attempt suffices: a leader that misses the report relays the votes and learns from the reply that
      * they were accepted.
      */
-    void report(AcceptorId by, AcceptorReply.VotesAccepted votes) {
-        String leader = own.log().leadership().leader();
+    void report(AcceptorId acceptorId, AcceptorReply.VotesAccepted votes) {
+        String leader = localAcceptor.log().leadership().leader();
         if (layout.self().id().equals(leader)) {
-            reported(by, votes);
+            notifyListener(acceptorId, votes);
         } else {
             layout.node(leader)
                     .map(ClusterLayout.Node::url)
-                    .ifPresent(url -> connection(new AcceptorList.Entry(by, url))
+                    .ifPresent(url -> connection(new AcceptorList.Entry(acceptorId, url))
                             .report(new AcceptorRequest.VoteBundle(
                                     votes.transaction(), votes.registered(), votes.prepared())));
         }

@@ -52,15 +52,16 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
 
     /** Returns the node's acceptor for a group, or an empty result if it has none open. */
     Optional<AcceptorId> acceptorOf(int group) {
-        return in(group)
+        return entriesOf(group)
                 .findFirst()
-                .flatMap(told -> new Known(told.replica() == null ? node : told.replica(), told.incarnation()).id());
+                .flatMap(
+                        entry -> new Known(entry.replica() == null ? node : entry.replica(), entry.incarnation()).id());
     }
 
     /** Returns the acceptor id that the node's log records for a replica, if any. */
     Optional<AcceptorId> known(int group, String replica) {
-        return in(group)
-                .flatMap(told -> stream(told.known()))
+        return entriesOf(group)
+                .flatMap(entry -> stream(entry.known()))
                 .filter(known -> replica.equals(known.replica()))
                 .flatMap(known -> known.id().stream())
                 .findFirst();
@@ -69,16 +70,16 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
     /** Returns the replicas that have held data according to the node's log, by group. */
     Map<Integer, List<String>> holders() {
         Map<Integer, List<String>> holders = new HashMap<>();
-        stream(groups).forEach(told -> {
-            if (told.group() != null && told.holders() != null) {
-                holders.put(told.group(), told.holders());
+        stream(groups).forEach(entry -> {
+            if (entry.group() != null && entry.holders() != null) {
+                holders.put(entry.group(), entry.holders());
             }
         });
         return holders;
     }
 
-    private Stream<Group> in(int group) {
-        return stream(groups).filter(told -> Objects.equals(told.group(), group));
+    private Stream<Group> entriesOf(int group) {
+        return stream(groups).filter(entry -> Objects.equals(entry.group(), group));
     }
 
     private static <T> Stream<T> stream(@Nullable List<T> list) {

@@ -30,10 +30,10 @@ public final class NodeClient implements DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(NodeClient.class);
 
     /** The timeout for a complete response. */
-    static final Duration PATIENCE = Duration.ofSeconds(2);
+    static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** The response size limit. It exceeds a full batch of promises, each with the maximum number of participants. */
-    private static final long MOST_ANSWERED = 64L * 1024 * 1024;
+    private static final long MAX_RESPONSE_BYTES = 64L * 1024 * 1024;
 
     private static final int OK = 200;
     private static final int NO_CONTENT = 204;
@@ -60,7 +60,8 @@ public final class NodeClient implements DisposableBean {
      * an empty map if the node does not respond in time.
      */
     public CompletableFuture<Map<Integer, List<String>>> holders(String url) {
-        return identity(url).thenApply(told -> told.map(IdentityForm::holders).orElse(Map.of()));
+        return identity(url)
+                .thenApply(identity -> identity.map(IdentityForm::holders).orElse(Map.of()));
     }
 
     /**
@@ -93,15 +94,15 @@ public final class NodeClient implements DisposableBean {
         try {
             URI target = URI.create(url + path);
             request.uri(target)
-                    .timeout(PATIENCE)
+                    .timeout(TIMEOUT)
                     .header("Accept", "application/json")
                     .header("User-Agent", "assent-coordinator");
             credentials.forNodes().ifPresent(value -> request.header("Authorization", value));
             CompletableFuture<HttpResponse<byte[]>> exchange =
-                    http.sendAsync(request.build(), head -> new BoundedBody(MOST_ANSWERED));
+                    http.sendAsync(request.build(), head -> new BoundedBody(MAX_RESPONSE_BYTES));
             // The HTTP client's own timeout ends with the headers. This one also covers the body.
             return exchange.copy()
-                    .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                    .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .whenComplete((response, failure) -> {
                         exchange.cancel(true);
                         tls.logIfHandshakeFailed(target, failure);

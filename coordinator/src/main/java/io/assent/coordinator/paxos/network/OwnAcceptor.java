@@ -29,16 +29,16 @@ final class OwnAcceptor {
 
     private final Log log;
     private final AcceptorStoreSettings settings;
-    private final ProcessEnd end;
+    private final ProcessEnd processEnd;
     private final AcceptorMetrics metrics;
     private volatile @Nullable AcceptorStore store;
     private boolean closed;
-    private boolean complained;
+    private boolean failureLogged;
 
-    OwnAcceptor(Log log, AcceptorStoreSettings settings, ProcessEnd end, AcceptorMetrics metrics) {
+    OwnAcceptor(Log log, AcceptorStoreSettings settings, ProcessEnd processEnd, AcceptorMetrics metrics) {
         this.log = log;
         this.settings = settings;
-        this.end = end;
+        this.processEnd = processEnd;
         this.metrics = metrics;
     }
 
@@ -58,20 +58,20 @@ final class OwnAcceptor {
     /** Returns the acceptor's id, or null until its storage is open. */
     @Nullable
     AcceptorId self() {
-        AcceptorStore open = store;
-        return open == null ? null : open.self();
+        AcceptorStore current = store;
+        return current == null ? null : current.self();
     }
 
     /** Returns whether the acceptor's storage has been created. */
-    boolean isFounded() {
-        return AcceptorStore.isFounded(settings);
+    boolean hasStorage() {
+        return AcceptorStore.exists(settings);
     }
 
     /**
      * Returns the acceptor id of each replica, taken from the latest list in the log that includes the replica. The
      * result is empty if the group has never used PAXOS_COMMIT.
      */
-    SortedMap<String, AcceptorId> known() {
+    SortedMap<String, AcceptorId> recordedIds() {
         SortedMap<String, AcceptorId> last = new TreeMap<>();
         for (AcceptorList list : log.state().acceptors().all().values()) {
             list.acceptors().forEach(entry -> last.put(entry.id().replica(), entry.id()));
@@ -85,7 +85,7 @@ final class OwnAcceptor {
      * @param lost the acceptor id that other nodes have recorded for this replica, for which no local storage exists
      * @throws StartupRefusedException always
      */
-    synchronized void refuse(AcceptorId lost) {
+    synchronized void failOnLostStorage(AcceptorId lost) {
         open(lost, true);
     }
 
@@ -95,7 +95,7 @@ final class OwnAcceptor {
      * @throws StartupRefusedException if the storage is missing or unusable and the group has used PAXOS_COMMIT
      */
     synchronized void start() {
-        if (isFounded() || known().containsKey(settings.replica())) {
+        if (hasStorage() || recordedIds().containsKey(settings.replica())) {
             open();
         }
     }
@@ -104,43 +104,43 @@ final class OwnAcceptor {
      * Opens the storage once that is safe, or checks the open storage against the log. Terminates the process if the
      * group has recorded a different acceptor for this replica, or if required storage cannot be opened.
      */
-    synchronized void watch() {
+    synchronized void openOrVerify() {
         try {
-            AcceptorStore open = store;
-            if (open != null) {
-                open.check(known().get(settings.replica()));
-            } else if (isFounded() || log.status().caughtUp()) {
+            AcceptorStore current = store;
+            if (current != null) {
+                current.check(recordedIds().get(settings.replica()));
+            } else if (hasStorage() || log.status().caughtUp()) {
                 open();
             }
         } catch (StartupRefusedException e) {
-            end.because(e.getMessage() + " " + e.action(), e);
+            processEnd.because(e.getMessage() + " " + e.action(), e);
         }
     }
 
     private void open() {
-        SortedMap<String, AcceptorId> known = known();
-        open(known.get(settings.replica()), !known.isEmpty());
+        SortedMap<String, AcceptorId> recorded = recordedIds();
+        open(recorded.get(settings.replica()), !recorded.isEmpty());
     }
 
     /**
-     * Opens the storage. A failure is fatal only if {@code needed} is true: a group that has never had acceptors can
+     * Opens the storage. A failure is fatal only if {@code required} is true: a group that has never had acceptors can
      * run without this one.
      */
-    private void open(@Nullable AcceptorId known, boolean needed) {
+    private void open(@Nullable AcceptorId recorded, boolean required) {
         if (closed) {
             return;
         }
         try {
-            AcceptorStore opened = AcceptorStore.open(settings, known, end::because);
+            AcceptorStore opened = AcceptorStore.open(settings, recorded, processEnd::because);
             store = opened;
-            metrics.show(group(), opened);
+            metrics.registerGauge(group(), opened);
             LOG.info("Opened the acceptor: group={} acceptor={}", group(), opened.self());
         } catch (StartupRefusedException e) {
-            if (needed) {
+            if (required) {
                 throw e;
             }
-            if (!complained) {
-                complained = true;
+            if (!failureLogged) {
+                failureLogged = true;
                 LOG.error(
                         "Failed to open the acceptor, so PAXOS_COMMIT is unavailable for group={}: {} {}",
                         group(),
@@ -157,10 +157,10 @@ final class OwnAcceptor {
      *     described for {@link AcceptorStore#submit}
      */
     CompletableFuture<AcceptorReply> submit(AcceptorId addressed, AcceptorRequest request) {
-        AcceptorStore open = store;
-        CompletableFuture<AcceptorReply> reply = open == null
+        AcceptorStore current = store;
+        CompletableFuture<AcceptorReply> reply = current == null
                 ? CompletableFuture.failedFuture(new NotOpenException(group()))
-                : open.submit(addressed, request);
+                : current.submit(addressed, request);
         return metrics.count(request, reply);
     }
 
@@ -173,10 +173,10 @@ final class OwnAcceptor {
     /** Closes the storage after serving the queued requests. */
     synchronized void close() {
         closed = true;
-        AcceptorStore open = store;
-        if (open != null) {
+        AcceptorStore current = store;
+        if (current != null) {
             store = null;
-            open.close();
+            current.close();
         }
     }
 

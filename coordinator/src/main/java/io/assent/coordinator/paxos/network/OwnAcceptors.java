@@ -39,7 +39,7 @@ public final class OwnAcceptors implements AutoCloseable {
             NodeProperties node,
             Logs logs,
             NodeClient client,
-            ProcessEnd end,
+            ProcessEnd processEnd,
             AcceptorMetrics metrics) {
         this.layout = layout;
         this.client = client;
@@ -47,7 +47,7 @@ public final class OwnAcceptors implements AutoCloseable {
             int group = log.state().group();
             Path directory = node.dataDir().resolve("acceptors").resolve("group-" + group);
             var settings = AcceptorStoreSettings.of(directory, log.replica(), group);
-            byGroup.put(group, new OwnAcceptor(log, settings, end, metrics));
+            byGroup.put(group, new OwnAcceptor(log, settings, processEnd, metrics));
         }
     }
 
@@ -72,20 +72,21 @@ public final class OwnAcceptors implements AutoCloseable {
      * @throws StartupRefusedException if an acceptor's storage has been lost
      */
     public void refuseWhatIsLost() {
-        Map<String, CompletableFuture<Optional<IdentityForm>>> told = new HashMap<>();
-        List<OwnAcceptor> without =
-                all().stream().filter(acceptor -> !acceptor.isFounded()).toList();
-        without.forEach(acceptor -> others(acceptor).forEach(url -> told.computeIfAbsent(url, client::identity)));
-        for (OwnAcceptor acceptor : without) {
-            others(acceptor).stream()
-                    .flatMap(url -> told.computeIfAbsent(url, client::identity).join().stream())
+        Map<String, CompletableFuture<Optional<IdentityForm>>> identities = new HashMap<>();
+        List<OwnAcceptor> withoutStorage =
+                all().stream().filter(acceptor -> !acceptor.hasStorage()).toList();
+        withoutStorage.forEach(
+                acceptor -> otherNodeUrls(acceptor).forEach(url -> identities.computeIfAbsent(url, client::identity)));
+        for (OwnAcceptor acceptor : withoutStorage) {
+            otherNodeUrls(acceptor).stream()
+                    .flatMap(url -> identities.computeIfAbsent(url, client::identity).join().stream())
                     .flatMap(other -> other.known(acceptor.group(), acceptor.replica()).stream())
                     .findFirst()
-                    .ifPresent(acceptor::refuse);
+                    .ifPresent(acceptor::failOnLostStorage);
         }
     }
 
-    private List<String> others(OwnAcceptor acceptor) {
+    private List<String> otherNodeUrls(OwnAcceptor acceptor) {
         return layout.others(layout.groups().get(acceptor.group()).replicas());
     }
 
@@ -100,9 +101,9 @@ public final class OwnAcceptors implements AutoCloseable {
     }
 
     /** Opens or checks the storage of each acceptor. Does nothing before {@link #start}. */
-    void watch() {
+    void openOrVerify() {
         if (started) {
-            byGroup.values().forEach(OwnAcceptor::watch);
+            byGroup.values().forEach(OwnAcceptor::openOrVerify);
         }
     }
 

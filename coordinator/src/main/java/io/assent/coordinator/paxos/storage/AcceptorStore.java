@@ -44,10 +44,10 @@ public final class AcceptorStore implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorStore.class);
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final int MOST_AT_ONCE = 1024;
-    private static final int KEPT_AT_ONCE = 512;
-    private static final int CHECK_ROOM_BYTES = 1024 * 1024;
-    private static final long STOP_SECONDS = 30;
+    private static final int MAX_BATCH_REQUESTS = 1024;
+    private static final int MAX_COPIED_RECORDS = 512;
+    private static final int SPACE_CHECK_INTERVAL_BYTES = 1024 * 1024;
+    private static final long STOP_TIMEOUT_SECONDS = 30;
 
     private final AcceptorStoreSettings settings;
     private final StorageFiles files;
@@ -55,22 +55,23 @@ public final class AcceptorStore implements AutoCloseable {
     private final Acceptor acceptor;
     private final SegmentLog log;
     private final BiConsumer<String, Throwable> onFailure;
-    private final BlockingQueue<Waiting> waiting;
+    private final BlockingQueue<QueuedRequest> queue;
     private final Thread writer;
 
     /** The highest transaction id in each segment, by segment and group incarnation. Confined to the writer thread. */
-    private final Map<Integer, Map<Long, TransactionId>> lastBirths = new TreeMap<>();
+    private final Map<Integer, Map<Long, TransactionId>> highestIdsBySegment = new TreeMap<>();
 
-    private @Nullable Long passedIncarnation;
+    private @Nullable Long horizonIncarnation;
     private long uncheckedBytes;
     private volatile int transactions;
     private volatile boolean closing;
     /** The exception with which requests fail once the writer has stopped, or null while it is running. */
-    private volatile @Nullable RuntimeException stopped;
+    private volatile @Nullable RuntimeException stopCause;
 
-    private record Waiting(AcceptorId addressed, AcceptorRequest request, CompletableFuture<AcceptorReply> future) {}
+    private record QueuedRequest(
+            AcceptorId addressed, AcceptorRequest request, CompletableFuture<AcceptorReply> future) {}
 
-    private record Answered(CompletableFuture<AcceptorReply> future, AcceptorReply reply) {}
+    private record PendingReply(CompletableFuture<AcceptorReply> future, AcceptorReply reply) {}
 
     private AcceptorStore(
             AcceptorStoreSettings settings,
@@ -82,10 +83,10 @@ public final class AcceptorStore implements AutoCloseable {
         this.directory = directory;
         this.onFailure = onFailure;
         this.acceptor = new Acceptor(directory.self(), settings.group());
-        this.waiting = new ArrayBlockingQueue<>(settings.mostWaiting());
+        this.queue = new ArrayBlockingQueue<>(settings.queueCapacity());
         this.log = SegmentLog.open(directory, files, (segment, record) -> {
             acceptor.apply(record);
-            note(segment, record);
+            indexRecord(segment, record);
         });
         this.transactions = acceptor.size();
         this.writer = Thread.ofPlatform()
@@ -116,7 +117,7 @@ public final class AcceptorStore implements AutoCloseable {
         StorageDirectory directory = StorageDirectory.open(settings, files, known, incarnations);
         AcceptorStore store;
         try {
-            checkRoom(settings, files);
+            checkFreeSpace(settings, files);
             store = new AcceptorStore(settings, files, directory, onFailure);
         } catch (IOException e) {
             directory.close();
@@ -132,17 +133,17 @@ public final class AcceptorStore implements AutoCloseable {
         return store;
     }
 
-    private static void checkRoom(AcceptorStoreSettings settings, StorageFiles files) throws IOException {
-        long free = files.free(settings.directory());
-        if (free < settings.leastFreeBytes()) {
+    private static void checkFreeSpace(AcceptorStoreSettings settings, StorageFiles files) throws IOException {
+        long free = files.freeBytes(settings.directory());
+        if (free < settings.minFreeBytes()) {
             throw new IOException(
-                    "only " + free + " bytes are free, but at least " + settings.leastFreeBytes() + " are needed");
+                    "only " + free + " bytes are free, but at least " + settings.minFreeBytes() + " are needed");
         }
     }
 
     /** Returns whether the storage already exists, so that opening it would not create a new one. */
-    public static boolean isFounded(AcceptorStoreSettings settings) {
-        return StorageDirectory.isFounded(settings.directory());
+    public static boolean exists(AcceptorStoreSettings settings) {
+        return StorageDirectory.isInitialized(settings.directory());
     }
 
     /**
@@ -177,16 +178,16 @@ public final class AcceptorStore implements AutoCloseable {
     public CompletableFuture<AcceptorReply> submit(AcceptorId addressed, AcceptorRequest request) {
         CompletableFuture<AcceptorReply> future = new CompletableFuture<>();
         if (closing) {
-            future.completeExceptionally(closed());
-        } else if (!waiting.offer(new Waiting(addressed, request, future))) {
+            future.completeExceptionally(closedException());
+        } else if (!queue.offer(new QueuedRequest(addressed, request, future))) {
             future.completeExceptionally(new RejectedExecutionException(
-                    "The acceptor's queue is full (" + settings.mostWaiting() + " requests)"));
+                    "The acceptor's queue is full (" + settings.queueCapacity() + " requests)"));
         }
-        refuseWaiting();
+        failQueuedIfStopped();
         return future;
     }
 
-    private static RejectedExecutionException closed() {
+    private static RejectedExecutionException closedException() {
         return new RejectedExecutionException("The acceptor is closed");
     }
 
@@ -196,84 +197,84 @@ public final class AcceptorStore implements AutoCloseable {
     }
 
     private void run() {
-        List<Waiting> turn = new ArrayList<>();
+        List<QueuedRequest> batch = new ArrayList<>();
         try {
-            while (!closing || !waiting.isEmpty()) {
-                Waiting first = waiting.poll(100, TimeUnit.MILLISECONDS);
+            while (!closing || !queue.isEmpty()) {
+                QueuedRequest first = queue.poll(100, TimeUnit.MILLISECONDS);
                 if (first != null) {
-                    turn.add(first);
-                    waiting.drainTo(turn, MOST_AT_ONCE - 1);
-                    serve(turn);
-                    turn.clear();
-                    tidy();
+                    batch.add(first);
+                    queue.drainTo(batch, MAX_BATCH_REQUESTS - 1);
+                    processBatch(batch);
+                    batch.clear();
+                    compact();
                 }
             }
-            stopped = closed();
-            refuseWaiting();
+            stopCause = closedException();
+            failQueuedIfStopped();
         } catch (IOException | RuntimeException | Error e) {
-            fail(turn, e);
+            fail(batch, e);
         } catch (InterruptedException e) {
-            fail(turn, e);
+            fail(batch, e);
             Thread.currentThread().interrupt();
         }
     }
 
     /** Processes a batch of requests, persists their records as one frame, and then completes their futures. */
-    private void serve(List<Waiting> turn) throws IOException {
+    private void processBatch(List<QueuedRequest> batch) throws IOException {
         List<AcceptorRecord> records = new ArrayList<>();
-        List<Answered> answers = new ArrayList<>(turn.size());
-        for (Waiting each : turn) {
+        List<PendingReply> replies = new ArrayList<>(batch.size());
+        for (QueuedRequest each : batch) {
             Acceptor.Step step = acceptor.on(each.addressed(), each.request());
             AcceptorRecord record = step.record();
             if (record != null) {
                 acceptor.apply(record);
                 records.add(record);
             }
-            answers.add(new Answered(each.future(), step.reply()));
+            replies.add(new PendingReply(each.future(), step.reply()));
         }
         if (!records.isEmpty()) {
             append(records);
             transactions = acceptor.size();
         }
-        answers.forEach(answer -> answer.future().complete(answer.reply()));
+        replies.forEach(pendingReply -> pendingReply.future().complete(pendingReply.reply()));
     }
 
     private void append(List<AcceptorRecord> records) throws IOException {
         long before = log.size();
         log.append(records);
-        records.forEach(record -> note(log.newest(), record));
+        records.forEach(record -> indexRecord(log.newest(), record));
         uncheckedBytes += log.size() - before;
-        if (uncheckedBytes >= CHECK_ROOM_BYTES) {
+        if (uncheckedBytes >= SPACE_CHECK_INTERVAL_BYTES) {
             uncheckedBytes = 0;
-            checkRoom(settings, files);
+            checkFreeSpace(settings, files);
         }
     }
 
-    private void note(int segment, AcceptorRecord record) {
+    private void indexRecord(int segment, AcceptorRecord record) {
         switch (record) {
             case AcceptorRecord.OfTransaction r ->
-                lastBirths
+                highestIdsBySegment
                         .computeIfAbsent(segment, it -> new TreeMap<>())
                         .merge(
                                 r.transaction().incarnation(),
                                 r.transaction(),
                                 (one, other) -> one.compareTo(other) >= 0 ? one : other);
-            case AcceptorRecord.HorizonPassed r -> passedIncarnation = r.incarnation();
+            case AcceptorRecord.HorizonPassed r -> horizonIncarnation = r.incarnation();
             case AcceptorRecord.SealSet ignored -> {}
             case AcceptorRecord.RoundsUsed ignored -> {}
         }
     }
 
     /** Rolls the newest segment if it is full, and deletes old segments that the horizon has passed. */
-    private void tidy() throws IOException {
+    private void compact() throws IOException {
         if (log.size() >= settings.segmentBytes()) {
-            checkRoom(settings, files);
+            checkFreeSpace(settings, files);
             log.roll(acceptor.groupRecords());
         }
-        while (log.oldest() < log.newest() && hasPassed(log.oldest())) {
-            keepWhatIsHeld(log.readOldest());
-            lastBirths.remove(log.oldest());
-            log.dropOldest();
+        while (log.oldest() < log.newest() && isBelowHorizon(log.oldest())) {
+            copyLiveState(log.readOldest());
+            highestIdsBySegment.remove(log.oldest());
+            log.deleteOldest();
         }
     }
 
@@ -281,16 +282,16 @@ public final class AcceptorStore implements AutoCloseable {
      * Returns whether the horizon has passed a segment. Only the incarnation whose horizon last advanced is considered.
      * State of other incarnations does not keep a segment alive, because it is copied forward.
      */
-    private boolean hasPassed(int segment) {
-        Long incarnation = passedIncarnation;
+    private boolean isBelowHorizon(int segment) {
+        Long incarnation = horizonIncarnation;
         if (incarnation == null) {
             return false;
         }
-        TransactionId last = lastBirths.getOrDefault(segment, Map.of()).get(incarnation);
+        TransactionId last = highestIdsBySegment.getOrDefault(segment, Map.of()).get(incarnation);
         return last == null || acceptor.isForgotten(last);
     }
 
-    private void keepWhatIsHeld(List<AcceptorRecord> records) throws IOException {
+    private void copyLiveState(List<AcceptorRecord> records) throws IOException {
         Set<TransactionId> ids = new LinkedHashSet<>();
         for (AcceptorRecord record : records) {
             if (record instanceof AcceptorRecord.OfTransaction r) {
@@ -303,7 +304,7 @@ public final class AcceptorStore implements AutoCloseable {
             if (state != null) {
                 kept.add(state);
             }
-            if (kept.size() == KEPT_AT_ONCE) {
+            if (kept.size() == MAX_COPIED_RECORDS) {
                 append(kept);
                 kept.clear();
             }
@@ -313,24 +314,24 @@ public final class AcceptorStore implements AutoCloseable {
         }
     }
 
-    private void fail(List<Waiting> turn, Throwable cause) {
+    private void fail(List<QueuedRequest> batch, Throwable cause) {
         String reason = "The acceptor of group " + settings.group() + " stopped because its records in "
                 + settings.directory() + " cannot be persisted (" + cause
                 + "). Requests without a response may or may not be on disk. Free space on the disk or repair it, then restart the node.";
         AcceptorFailedException failed = new AcceptorFailedException(reason, cause);
-        stopped = failed;
+        stopCause = failed;
         LOG.error(reason, cause);
-        turn.forEach(each -> each.future().completeExceptionally(failed));
-        refuseWaiting();
+        batch.forEach(each -> each.future().completeExceptionally(failed));
+        failQueuedIfStopped();
         onFailure.accept(reason, cause);
     }
 
-    private void refuseWaiting() {
-        RuntimeException why = stopped;
-        if (why != null) {
-            List<Waiting> rest = new ArrayList<>();
-            waiting.drainTo(rest);
-            rest.forEach(each -> each.future().completeExceptionally(why));
+    private void failQueuedIfStopped() {
+        RuntimeException cause = stopCause;
+        if (cause != null) {
+            List<QueuedRequest> remaining = new ArrayList<>();
+            queue.drainTo(remaining);
+            remaining.forEach(each -> each.future().completeExceptionally(cause));
         }
     }
 
@@ -339,7 +340,7 @@ public final class AcceptorStore implements AutoCloseable {
     public void close() {
         closing = true;
         try {
-            writer.join(TimeUnit.SECONDS.toMillis(STOP_SECONDS));
+            writer.join(TimeUnit.SECONDS.toMillis(STOP_TIMEOUT_SECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -9,18 +9,18 @@ import java.nio.file.Path;
  * @param replica the replica id
  * @param group the group number
  * @param segmentBytes the size at which a new segment file is started; space is reclaimed in whole segments
- * @param mostWaiting the capacity of the request queue; further requests are rejected immediately
- * @param leastFreeBytes the free disk space below which the acceptor stops, before a write can fail partway
+ * @param queueCapacity the capacity of the request queue; further requests are rejected immediately
+ * @param minFreeBytes the free disk space below which the acceptor stops, before a write can fail partway
  */
 public record AcceptorStoreSettings(
-        Path directory, String replica, int group, int segmentBytes, int mostWaiting, long leastFreeBytes) {
+        Path directory, String replica, int group, int segmentBytes, int queueCapacity, long minFreeBytes) {
 
     private static final int MB = 1024 * 1024;
 
     public AcceptorStoreSettings {
-        if (segmentBytes < 1 || mostWaiting < 1 || leastFreeBytes < 0) {
+        if (segmentBytes < 1 || queueCapacity < 1 || minFreeBytes < 0) {
             throw new IllegalArgumentException("The limits of an acceptor's storage must be positive: " + segmentBytes
-                    + ", " + mostWaiting + ", " + leastFreeBytes);
+                    + ", " + queueCapacity + ", " + minFreeBytes);
         }
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class Frames {
 
     /** The size of the frame header in bytes. */
-    static final int HEADER = 20;
+    static final int HEADER_BYTES = 20;
 
     private static final int MAGIC = 0x4146_524d;
 
@@ -34,13 +34,13 @@ final class Frames {
      *
      * @param payloads the payloads of the leading valid frames, in order
      * @param end the offset at which the last of those frames ends
-     * @param goodFollows whether another valid frame follows the invalid data at that offset
+     * @param validFrameFollows whether another valid frame follows the invalid data at that offset
      */
-    record Scan(List<byte[]> payloads, int end, boolean goodFollows) {}
+    record Scan(List<byte[]> payloads, int end, boolean validFrameFollows) {}
 
     /** Encodes a frame. */
-    ByteBuffer frame(long sequence, byte[] payload) {
-        ByteBuffer frame = ByteBuffer.allocate(HEADER + payload.length);
+    ByteBuffer encode(long sequence, byte[] payload) {
+        ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES + payload.length);
         frame.putInt(MAGIC).putInt(payload.length).putLong(sequence).putInt(0).put(payload);
         frame.putInt(16, crc(frame, 0, payload.length));
         return frame.flip();
@@ -50,32 +50,34 @@ final class Frames {
     Scan scan(byte[] bytes, long firstSequence) {
         ByteBuffer segment = ByteBuffer.wrap(bytes);
         List<byte[]> payloads = new ArrayList<>();
-        int at = 0;
+        int offset = 0;
         while (true) {
-            byte[] payload = payload(segment, at, firstSequence + payloads.size());
+            byte[] payload = payload(segment, offset, firstSequence + payloads.size());
             if (payload == null) {
                 break;
             }
             payloads.add(payload);
-            at += HEADER + payload.length;
+            offset += HEADER_BYTES + payload.length;
         }
-        return new Scan(payloads, at, goodFollows(segment, at + 1, firstSequence + payloads.size()));
+        return new Scan(payloads, offset, validFrameFollows(segment, offset + 1, firstSequence + payloads.size()));
     }
 
-    private byte @Nullable [] payload(ByteBuffer segment, int at, long sequence) {
-        int length = lengthOfGood(segment, at);
-        if (length < 0 || segment.getLong(at + 8) != sequence) {
+    private byte @Nullable [] payload(ByteBuffer segment, int offset, long sequence) {
+        int length = validPayloadLength(segment, offset);
+        if (length < 0 || segment.getLong(offset + 8) != sequence) {
             return null;
         }
         byte[] payload = new byte[length];
-        segment.get(at + HEADER, payload);
+        segment.get(offset + HEADER_BYTES, payload);
         return payload;
     }
 
     /** Searches for a valid frame with this or a later sequence number, which proves that a frame has been lost. */
-    private boolean goodFollows(ByteBuffer segment, int from, long sequence) {
-        for (int at = from; at <= segment.limit() - HEADER; at++) {
-            if (segment.getInt(at) == MAGIC && segment.getLong(at + 8) >= sequence && lengthOfGood(segment, at) >= 0) {
+    private boolean validFrameFollows(ByteBuffer segment, int from, long sequence) {
+        for (int offset = from; offset <= segment.limit() - HEADER_BYTES; offset++) {
+            if (segment.getInt(offset) == MAGIC
+                    && segment.getLong(offset + 8) >= sequence
+                    && validPayloadLength(segment, offset) >= 0) {
                 return true;
             }
         }
@@ -83,23 +85,23 @@ final class Frames {
     }
 
     /** Returns the payload length of the frame at an offset, or -1 if there is no valid frame. */
-    private int lengthOfGood(ByteBuffer segment, int at) {
-        int rest = segment.limit() - at - HEADER;
-        if (rest < 0 || segment.getInt(at) != MAGIC) {
+    private int validPayloadLength(ByteBuffer segment, int offset) {
+        int remaining = segment.limit() - offset - HEADER_BYTES;
+        if (remaining < 0 || segment.getInt(offset) != MAGIC) {
             return -1;
         }
-        int length = segment.getInt(at + 4);
-        if (length < 0 || length > rest || segment.getInt(at + 16) != crc(segment, at, length)) {
+        int length = segment.getInt(offset + 4);
+        if (length < 0 || length > remaining || segment.getInt(offset + 16) != crc(segment, offset, length)) {
             return -1;
         }
         return length;
     }
 
-    private int crc(ByteBuffer buffer, int at, int length) {
+    private int crc(ByteBuffer buffer, int offset, int length) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(Long.BYTES).putLong(incarnation).flip());
-        crc.update(buffer.slice(at + 4, 12));
-        crc.update(buffer.slice(at + HEADER, length));
+        crc.update(buffer.slice(offset + 4, 12));
+        crc.update(buffer.slice(offset + HEADER_BYTES, length));
         return (int) crc.getValue();
     }
 }

@@ -43,14 +43,14 @@ final class SegmentLog implements AutoCloseable {
     /**
      * Opens the log and replays all segments. Truncates a torn tail, provided that no reply was based on it.
      *
-     * @param to receives each record with its segment number
+     * @param target receives each record with its segment number
      * @throws StartupRefusedException if records on which replies were based are damaged
      */
-    static SegmentLog open(StorageDirectory directory, StorageFiles files, BiConsumer<Integer, AcceptorRecord> to) {
+    static SegmentLog open(StorageDirectory directory, StorageFiles files, BiConsumer<Integer, AcceptorRecord> target) {
         try {
             SegmentLog log = new SegmentLog(directory, files, Watermark.open(directory.watermark(), files));
             try {
-                log.replay(to);
+                log.replay(target);
             } catch (IOException | RuntimeException e) {
                 log.close();
                 throw e;
@@ -61,7 +61,7 @@ final class SegmentLog implements AutoCloseable {
         }
     }
 
-    private void replay(BiConsumer<Integer, AcceptorRecord> to) throws IOException {
+    private void replay(BiConsumer<Integer, AcceptorRecord> target) throws IOException {
         for (int number = directory.oldest(); number <= directory.newest(); number++) {
             byte[] bytes = Files.readAllBytes(directory.segment(number));
             if (number == directory.oldest() && number > 1) {
@@ -74,9 +74,9 @@ final class SegmentLog implements AutoCloseable {
             }
             for (byte[] payload : scan.payloads()) {
                 sequence++;
-                apply(number, payload, to);
+                apply(number, payload, target);
             }
-            if (scan.end() < bytes.length && (number < directory.newest() || scan.goodFollows())) {
+            if (scan.end() < bytes.length && (number < directory.newest() || scan.validFrameFollows())) {
                 throw damaged(number, scan.end(), "and valid records follow");
             }
             size = scan.end();
@@ -96,9 +96,9 @@ final class SegmentLog implements AutoCloseable {
         watermark.set(sequence);
     }
 
-    private void apply(int number, byte[] payload, BiConsumer<Integer, AcceptorRecord> to) {
+    private void apply(int number, byte[] payload, BiConsumer<Integer, AcceptorRecord> target) {
         try {
-            AcceptorRecordCodec.decode(payload).forEach(record -> to.accept(number, record));
+            AcceptorRecordCodec.decode(payload).forEach(record -> target.accept(number, record));
         } catch (RuntimeException e) {
             throw new StartupRefusedException(
                     "A record in " + directory.segment(number) + " cannot be applied: " + e.getMessage() + ".",
@@ -108,13 +108,13 @@ final class SegmentLog implements AutoCloseable {
     }
 
     private static long sequenceOfFirst(byte[] bytes) {
-        return bytes.length < Frames.HEADER ? 0 : ByteBuffer.wrap(bytes).getLong(Integer.BYTES + Integer.BYTES);
+        return bytes.length < Frames.HEADER_BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(Integer.BYTES + Integer.BYTES);
     }
 
-    private StartupRefusedException damaged(int number, long at, String why) {
+    private StartupRefusedException damaged(int number, long offset, String detail) {
         Path segment = directory.segment(number);
         return new StartupRefusedException(
-                "The acceptor's records in " + segment + " are damaged at byte " + at + ", " + why
+                "The acceptor's records in " + segment + " are damaged at byte " + offset + ", " + detail
                         + ". This is not an interrupted write, so promises may have been lost.",
                 "Do not change the file. Repair the disk if that is possible without reverting to an earlier state. Otherwise keep the other nodes running, move the remaining files out of the data directory, and start this node with assent.cluster.join to add it as a new replica.");
     }
@@ -127,12 +127,12 @@ final class SegmentLog implements AutoCloseable {
         watermark.set(sequence);
     }
 
-    private int write(FileChannel to, long at, List<AcceptorRecord> records) throws IOException {
-        ByteBuffer frame = frames.frame(++sequence, AcceptorRecordCodec.encode(records));
+    private int write(FileChannel target, long offset, List<AcceptorRecord> records) throws IOException {
+        ByteBuffer frame = frames.encode(++sequence, AcceptorRecordCodec.encode(records));
         int length = frame.remaining();
-        long position = at;
+        long position = offset;
         while (frame.hasRemaining()) {
-            position += to.write(frame, position);
+            position += target.write(frame, position);
         }
         return length;
     }
@@ -141,16 +141,16 @@ final class SegmentLog implements AutoCloseable {
     void roll(List<AcceptorRecord> first) throws IOException {
         int next = directory.newest() + 1;
         Path file = directory.segment(next);
-        FileChannel fresh = files.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        FileChannel nextChannel = files.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         try {
-            size = write(fresh, 0, first);
-            fresh.force(true);
+            size = write(nextChannel, 0, first);
+            nextChannel.force(true);
             DurableFiles.forceDirectory(file.resolveSibling("."));
-            directory.set(directory.oldest(), next);
+            directory.writeSegmentRange(directory.oldest(), next);
             watermark.set(sequence);
         } finally {
             channel().close();
-            channel = fresh;
+            channel = nextChannel;
         }
     }
 
@@ -172,9 +172,9 @@ final class SegmentLog implements AutoCloseable {
     }
 
     /** Deletes the oldest segment. The caller must first append again any state from it that is still needed. */
-    void dropOldest() throws IOException {
+    void deleteOldest() throws IOException {
         int oldest = directory.oldest();
-        directory.set(oldest + 1, directory.newest());
+        directory.writeSegmentRange(oldest + 1, directory.newest());
         Files.delete(directory.segment(oldest));
     }
 

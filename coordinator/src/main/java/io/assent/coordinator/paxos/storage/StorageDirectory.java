@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StorageDirectory implements AutoCloseable {
 
-    private static final String FILE = "acceptor";
-    private static final String JOIN_ANEW =
+    private static final String METADATA_FILE = "acceptor";
+    private static final String REJOIN_ACTION =
             "If a volume is not mounted, mount it. If the data is lost, do not start this replica under its old ID, because its promises are no longer known. "
                     + StartupRefusedException.JOIN_ANEW;
 
@@ -54,18 +54,18 @@ final class StorageDirectory implements AutoCloseable {
             AcceptorStoreSettings settings, StorageFiles files, @Nullable AcceptorId known, LongSupplier incarnations) {
         Path root = settings.directory();
         return LockedDirectory.open(root, lock -> {
-            Path file = root.resolve(FILE);
+            Path file = root.resolve(METADATA_FILE);
             StorageDirectory directory = Files.exists(file)
-                    ? existing(settings, lock, known)
-                    : found(settings, files, lock, known, incarnations);
+                    ? openExisting(settings, lock, known)
+                    : initialize(settings, files, lock, known, incarnations);
             directory.checkSegments();
             return directory;
         });
     }
 
-    private static StorageDirectory existing(
+    private static StorageDirectory openExisting(
             AcceptorStoreSettings settings, LockedDirectory lock, @Nullable AcceptorId known) throws IOException {
-        Path file = settings.directory().resolve(FILE);
+        Path file = settings.directory().resolve(METADATA_FILE);
         Properties content = new Properties();
         try (Reader reader = Files.newBufferedReader(file)) {
             content.load(reader);
@@ -83,7 +83,7 @@ final class StorageDirectory implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw new StartupRefusedException(
                     "The file " + file + " cannot be read: " + e.getMessage() + ".",
-                    "Run the version that wrote it. If it is damaged: " + JOIN_ANEW,
+                    "Run the version that wrote it. If it is damaged: " + REJOIN_ACTION,
                     e);
         }
         String group = content.getProperty("group", "");
@@ -98,7 +98,7 @@ final class StorageDirectory implements AutoCloseable {
         return directory;
     }
 
-    private static StorageDirectory found(
+    private static StorageDirectory initialize(
             AcceptorStoreSettings settings,
             StorageFiles files,
             LockedDirectory lock,
@@ -110,14 +110,14 @@ final class StorageDirectory implements AutoCloseable {
             throw new StartupRefusedException(
                     "The group has recorded this replica as acceptor " + known + ", but its data is missing from "
                             + root + ".",
-                    JOIN_ANEW);
+                    REJOIN_ACTION);
         }
-        for (Path segment : numbered(root).values()) {
+        for (Path segment : listSegments(root).values()) {
             if (Files.size(segment) > 0) {
                 throw new StartupRefusedException(
-                        "The file " + root.resolve(FILE) + ", which identifies the owner of " + segment
+                        "The file " + root.resolve(METADATA_FILE) + ", which identifies the owner of " + segment
                                 + " and the other segments, is missing.",
-                        JOIN_ANEW);
+                        REJOIN_ACTION);
             }
         }
         long incarnation = 0;
@@ -128,14 +128,14 @@ final class StorageDirectory implements AutoCloseable {
                 new StorageDirectory(settings, lock, new AcceptorId(settings.replica(), incarnation));
         Files.write(directory.segment(1), new byte[0]);
         Watermark.create(directory.watermark(), files).close();
-        directory.set(1, 1);
+        directory.writeSegmentRange(1, 1);
         DurableFiles.forceDirectory(root.toAbsolutePath().resolveSibling("."));
         return directory;
     }
 
     /** Returns whether the directory has been initialized, that is, whether its metadata file exists. */
-    static boolean isFounded(Path root) {
-        return Files.exists(root.resolve(FILE));
+    static boolean isInitialized(Path root) {
+        return Files.exists(root.resolve(METADATA_FILE));
     }
 
     /** Rejects the directory if the log records a different acceptor id for this replica (Q1). */
@@ -144,25 +144,26 @@ final class StorageDirectory implements AutoCloseable {
             throw new StartupRefusedException(
                     "The group has recorded this replica as acceptor " + known + ", but the data in " + root
                             + " belongs to " + self + ".",
-                    JOIN_ANEW);
+                    REJOIN_ACTION);
         }
     }
 
     /** Verifies that all required segments exist, and deletes those left over from a crash. */
     private void checkSegments() throws IOException {
-        NavigableMap<Integer, Path> present = numbered(root);
+        NavigableMap<Integer, Path> present = listSegments(root);
         for (int number = oldest; number <= newest; number++) {
             if (!present.containsKey(number)) {
                 throw new StartupRefusedException(
-                        "The acceptor's segment " + segment(number) + " is missing.", JOIN_ANEW);
+                        "The acceptor's segment " + segment(number) + " is missing.", REJOIN_ACTION);
             }
         }
         if (!present.isEmpty() && present.lastKey() > newest + 1) {
             throw new StartupRefusedException(
                     "The acceptor's directory " + root + " contains " + present.get(present.lastKey())
-                            + ", but its newest segment should be " + newest + ". The file " + root.resolve(FILE)
+                            + ", but its newest segment should be " + newest + ". The file "
+                            + root.resolve(METADATA_FILE)
                             + " is older than the segments.",
-                    JOIN_ANEW);
+                    REJOIN_ACTION);
         }
         for (var entry : present.entrySet()) {
             // Below the range: an interrupted deletion. Above it: a new segment on which no reply was based.
@@ -172,7 +173,7 @@ final class StorageDirectory implements AutoCloseable {
         }
     }
 
-    private static NavigableMap<Integer, Path> numbered(Path root) throws IOException {
+    private static NavigableMap<Integer, Path> listSegments(Path root) throws IOException {
         NavigableMap<Integer, Path> segments = new TreeMap<>();
         try (Stream<Path> paths = Files.list(root)) {
             for (Path path : paths.toList()) {
@@ -207,9 +208,9 @@ final class StorageDirectory implements AutoCloseable {
     }
 
     /** Durably records the range of segments that must exist. */
-    void set(int newOldest, int newNewest) throws IOException {
+    void writeSegmentRange(int newOldest, int newNewest) throws IOException {
         DurableFiles.write(
-                root.resolve(FILE),
+                root.resolve(METADATA_FILE),
                 "# Identifies an acceptor's data. Check the node's log before you change or delete anything.\nformat=1\nreplica="
                         + self.replica() + "\ngroup=" + group + "\nincarnation=" + self.incarnationText() + "\noldest="
                         + newOldest + "\nnewest=" + newNewest + "\n");

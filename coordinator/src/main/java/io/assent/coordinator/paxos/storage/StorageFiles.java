@@ -15,7 +15,7 @@ class StorageFiles {
     }
 
     /** Returns the usable space of the directory's file system in bytes. */
-    long free(Path directory) throws IOException {
+    long freeBytes(Path directory) throws IOException {
         return Files.getFileStore(directory).getUsableSpace();
     }
 }

@@ -18,11 +18,11 @@ import java.util.zip.CRC32C;
  */
 final class Watermark implements AutoCloseable {
 
-    private static final int PLACE = 4096;
-    private static final int BYTES = 12;
+    private static final int SECOND_SLOT_OFFSET = 4096;
+    private static final int SLOT_BYTES = 12;
 
     private final FileChannel channel;
-    private final ByteBuffer buffer = ByteBuffer.allocateDirect(BYTES);
+    private final ByteBuffer buffer = ByteBuffer.allocateDirect(SLOT_BYTES);
     private long sequence;
 
     private Watermark(FileChannel channel, long sequence) {
@@ -40,7 +40,7 @@ final class Watermark implements AutoCloseable {
                         StandardOpenOption.WRITE),
                 0);
         watermark.write(0, 0);
-        watermark.write(0, PLACE);
+        watermark.write(0, SECOND_SLOT_OFFSET);
         watermark.channel.force(true);
         return watermark;
     }
@@ -52,18 +52,18 @@ final class Watermark implements AutoCloseable {
      */
     static Watermark open(Path file, StorageFiles files) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-        long sequence = Math.max(read(bytes, 0), read(bytes, PLACE));
+        long sequence = Math.max(read(bytes, 0), read(bytes, SECOND_SLOT_OFFSET));
         if (sequence < 0) {
             throw new IOException("Both slots of " + file + " are damaged");
         }
         return new Watermark(files.open(file, StandardOpenOption.WRITE), sequence);
     }
 
-    private static long read(ByteBuffer bytes, int at) {
-        if (bytes.limit() < at + BYTES || bytes.getInt(at + Long.BYTES) != crc(bytes.getLong(at))) {
+    private static long read(ByteBuffer bytes, int offset) {
+        if (bytes.limit() < offset + SLOT_BYTES || bytes.getInt(offset + Long.BYTES) != crc(bytes.getLong(offset))) {
             return -1;
         }
-        return bytes.getLong(at);
+        return bytes.getLong(offset);
     }
 
     long sequence() {
@@ -72,13 +72,13 @@ final class Watermark implements AutoCloseable {
 
     /** Records that all frames up to and including the given one are on disk. */
     void set(long newSequence) throws IOException {
-        write(newSequence, newSequence % 2 == 0 ? 0 : PLACE);
+        write(newSequence, newSequence % 2 == 0 ? 0 : SECOND_SLOT_OFFSET);
         sequence = newSequence;
     }
 
-    private void write(long value, long at) throws IOException {
+    private void write(long value, long offset) throws IOException {
         buffer.clear().putLong(value).putInt(crc(value)).flip();
-        channel.write(buffer, at);
+        channel.write(buffer, offset);
     }
 
     private static int crc(long value) {

@@ -91,7 +91,7 @@ class AcceptorWireTest {
     private AcceptorReply ask(AcceptorRequest request, String reply) throws Exception {
         answer = "{'replies':[" + reply + "]}";
         AcceptorList.Entry to = new AcceptorList.Entry(new AcceptorId("n2", 0xab), url());
-        return new AcceptorConnection(3, to, client).ask(request).get(30, TimeUnit.SECONDS);
+        return new AcceptorConnection(3, to, client).submit(request).get(30, TimeUnit.SECONDS);
     }
 
     private void assertAsked(String kind, String request) {
@@ -220,11 +220,11 @@ class AcceptorWireTest {
     void aQuestionWithAFieldThatThisVersionDoesNotKnowIsRefused() {
         String known = json("{'transaction':'" + ID + "'," + PARTICIPANTS + ",'prepared':['a']}");
 
-        assertThat(AcceptorJson.request(AcceptorJson.RELAYS, AcceptorJson.LENIENT.readTree(known)))
+        assertThat(AcceptorJson.readRequest(AcceptorJson.RELAYS, AcceptorJson.LENIENT.readTree(known)))
                 .isEqualTo(new AcceptorRequest.VoteBundle(ID, J, List.of("a")));
         for (String place : List.of("'transaction'", "'participant'")) {
             JsonNode newer = AcceptorJson.LENIENT.readTree(known.replaceFirst(json(place), json("'new':1," + place)));
-            assertThatThrownBy(() -> AcceptorJson.request(AcceptorJson.RELAYS, newer))
+            assertThatThrownBy(() -> AcceptorJson.readRequest(AcceptorJson.RELAYS, newer))
                     .hasMessageContaining("not known");
         }
     }

@@ -69,7 +69,7 @@ class OwnAcceptorTest {
     private AcceptorId founded() {
         log.isCaughtUp();
         acceptor.start();
-        acceptor.watch();
+        acceptor.openOrVerify();
         AcceptorId self = acceptor.self();
         assertThat(self).isNotNull();
         return self;
@@ -83,12 +83,12 @@ class OwnAcceptorTest {
     @Test
     void aStorageIsFoundedOnlyWhenTheLogIsReadToItsEnd() {
         acceptor.start();
-        acceptor.watch();
+        acceptor.openOrVerify();
         assertThat(acceptor.self()).isNull();
         assertThat(directory()).doesNotExist();
 
         log.isCaughtUp();
-        acceptor.watch();
+        acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNotNull();
     }
@@ -99,7 +99,7 @@ class OwnAcceptorTest {
         logNames(OTHER);
         log.isCaughtUp();
 
-        acceptor.watch();
+        acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNull();
         assertThat(ends).singleElement().asString().contains(OTHER.toString()).contains("assent.cluster.join");
@@ -107,7 +107,7 @@ class OwnAcceptorTest {
 
     @Test
     void aWipedStorageThatAnotherNodeKnowsRefusesTheStart() {
-        assertThatThrownBy(() -> acceptor.refuse(OTHER))
+        assertThatThrownBy(() -> acceptor.failOnLostStorage(OTHER))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining(OTHER.toString());
     }
@@ -138,11 +138,11 @@ class OwnAcceptorTest {
     @Test
     void theProcessEndsWhenTheLogComesToNameAnotherStorage() {
         AcceptorId self = founded();
-        acceptor.watch();
+        acceptor.openOrVerify();
         assertThat(ends).isEmpty();
         logNames(OTHER);
 
-        acceptor.watch();
+        acceptor.openOrVerify();
 
         assertThat(ends).singleElement().asString().contains(OTHER.toString()).contains(self.toString());
     }
@@ -154,7 +154,7 @@ class OwnAcceptorTest {
         restart();
 
         acceptor.start();
-        acceptor.watch();
+        acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNull();
         assertThat(ends).isEmpty();

@@ -59,7 +59,7 @@ class AcceptorFailureTest {
         }
 
         @Override
-        long free(Path path) {
+        long freeBytes(Path path) {
             return free;
         }
     }

@@ -9,11 +9,11 @@ import org.apache.ratis.util.JavaUtils;
 
 /** An asynchronous Ratis request, which can fail by throwing, by failing its future, or with an unsuccessful reply. */
 @FunctionalInterface
-interface EngineCall {
+interface RatisCall {
     CompletableFuture<RaftClientReply> send() throws IOException;
 
     /** Sends the request and completes with the cause of any kind of failure, or with an empty result on success. */
-    static CompletableFuture<Optional<Throwable>> failureOf(EngineCall call) {
+    static CompletableFuture<Optional<Throwable>> failureOf(RatisCall call) {
         try {
             return call.send().handle((reply, failure) -> {
                 if (failure != null) {

@@ -6,36 +6,36 @@ import java.util.concurrent.TimeUnit;
  * Tracks whether a replica has caught up with the commit index, and detects when it stops applying entries. Not
  * thread-safe.
  */
-final class CatchUp {
+final class CatchUpTracker {
 
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private long lastApplied = -1;
-    private long movedAt = System.nanoTime();
+    private long lastProgressAt = System.nanoTime();
     private boolean stuck;
-    private boolean level;
+    private boolean upToDate;
     private boolean caughtUp;
 
     /**
      * Records the replica's current progress.
      *
-     * @param follows whether a leader is known and an entry of its term has been applied
+     * @param followsLeader whether a leader is known and an entry of its term has been applied
      * @return whether the replica has applied all committed entries at least once since startup
      */
-    boolean look(long applied, long committed, boolean follows) {
+    boolean sample(long applied, long committed, boolean followsLeader) {
         long now = System.nanoTime();
         if (applied != lastApplied || applied >= committed) {
             lastApplied = applied;
-            movedAt = now;
+            lastProgressAt = now;
         }
-        stuck = now - movedAt > STUCK_NANOS;
+        stuck = now - lastProgressAt > STUCK_NANOS;
         if (stuck) {
-            movedAt = now;
+            lastProgressAt = now;
         }
         // Require two consecutive samples, because the leader becomes known slightly before its commit index does.
-        boolean levelBefore = level;
-        level = follows && applied >= committed;
-        caughtUp |= level && levelBefore;
+        boolean wasUpToDate = upToDate;
+        upToDate = followsLeader && applied >= committed;
+        caughtUp |= upToDate && wasUpToDate;
         return caughtUp;
     }
 

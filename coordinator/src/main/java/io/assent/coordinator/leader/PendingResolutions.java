@@ -12,50 +12,50 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the group's event loop. Its size is bounded by the number of records in flight.
  */
-final class Resolutions {
+final class PendingResolutions {
 
     /** A dedicated logger, so that audit entries can be routed to a separate destination. */
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
-    private final IdentityHashMap<LogRecord, Request.Resolve> waiting = new IdentityHashMap<>();
-    private final StateAnswers answers;
+    private final IdentityHashMap<LogRecord, Request.Resolve> pendingByRecord = new IdentityHashMap<>();
+    private final StateResponses stateResponses;
 
-    Resolutions(StateAnswers answers) {
-        this.answers = answers;
+    PendingResolutions(StateResponses stateResponses) {
+        this.stateResponses = stateResponses;
     }
 
     void await(LogRecord record, Request.Resolve request) {
-        waiting.put(record, request);
+        pendingByRecord.put(record, request);
         if (!(record instanceof LogRecord.HeuristicReported)) { // A heuristic report is audited in its second step.
             AUDIT.info(
                     "An operator resolves a branch: transaction={} branch={} outcome={} by=\"{}\" reason=\"{}\""
                             + " caller=\"{}\"",
                     request.id(),
-                    request.told().participant(),
-                    request.told().outcome(),
-                    inOneLine(request.told().operator()),
-                    inOneLine(request.told().reason()),
-                    request.told().caller());
+                    request.resolution().participant(),
+                    request.resolution().outcome(),
+                    sanitize(request.resolution().operator()),
+                    sanitize(request.resolution().reason()),
+                    request.resolution().caller());
         }
     }
 
     /** Sanitizes user input so that it cannot forge another log line or another field of this one. */
-    private static String inOneLine(String text) {
+    private static String sanitize(String text) {
         return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+", " ").replace('"', '\'');
     }
 
     /** Adds a resolution to the timeline once its final record has been applied. */
-    void note(LogRecord record, ApplyResult result, CompactTimeline timeline, long now) {
-        Request.Resolve request = waiting.get(record);
+    void addToTimeline(LogRecord record, ApplyResult result, CompactTimeline timeline, long now) {
+        Request.Resolve request = pendingByRecord.get(record);
         if (request != null
                 && result instanceof ApplyResult.Known
                 && !(record instanceof LogRecord.HeuristicReported)) {
-            Group.Resolution told = request.told();
+            Group.Resolution resolution = request.resolution();
             timeline.add(
                     now,
                     Timeline.Type.RESOLVED,
-                    told.participant(),
-                    told.outcome() + " by " + told.operator() + ": " + told.reason());
+                    resolution.participant(),
+                    resolution.outcome() + " by " + resolution.operator() + ": " + resolution.reason());
         }
     }
 
@@ -64,24 +64,24 @@ final class Resolutions {
      *
      * @return the request if it needs a second step and must be handled again, otherwise null
      */
-    Request.@Nullable Resolve applied(LogRecord record, ApplyResult result) {
-        Request.Resolve request = waiting.remove(record);
+    Request.@Nullable Resolve complete(LogRecord record, ApplyResult result) {
+        Request.Resolve request = pendingByRecord.remove(record);
         if (request == null) {
             return null;
         }
         if (result instanceof ApplyResult.Known && record instanceof LogRecord.HeuristicReported) {
             return request;
         }
-        request.answer()
+        request.response()
                 .complete(
                         result instanceof ApplyResult.Known
-                                ? answers.shown(request.id())
+                                ? stateResponses.currentView(request.id())
                                 : LeaderAnswer.Plain.LEADER_CHANGED);
         return null;
     }
 
     void abandon() {
-        waiting.values().forEach(request -> request.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
-        waiting.clear();
+        pendingByRecord.values().forEach(request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        pendingByRecord.clear();
     }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the lanes do with participants that answer (rule P5). */
-class LanesTest {
+class EndpointQueuesTest {
 
     private final FakeParticipant participant = new FakeParticipant();
     private final Recorder listener = new Recorder();
@@ -43,7 +43,7 @@ class LanesTest {
         assertThat(listener.repliedTo).containsExactly(Mail.commit(1));
         assertThat(listener.replies).containsExactly(new Reply.Acknowledged(Mail.id(1), Mail.PARTICIPANT));
         assertThat(participant.sizes()).containsExactly(1);
-        assertThat(station.lanes.messagesWaiting()).isZero();
+        assertThat(station.lanes.queuedCount()).isZero();
     }
 
     @ParameterizedTest
@@ -252,7 +252,7 @@ class LanesTest {
                 .filteredOn(form -> "PREPARE".equals(form.type()))
                 .extracting(MessageForm::transaction)
                 .containsExactly(Mail.id(6).toString());
-        assertThat(station.lanes.messagesWaiting()).isZero();
+        assertThat(station.lanes.queuedCount()).isZero();
     }
 
     @Test

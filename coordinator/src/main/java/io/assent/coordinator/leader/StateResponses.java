@@ -10,38 +10,38 @@ import io.assent.protocol.state.TransactionStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a leader's responses from the applied state and from the transactions that it holds in memory. */
-final class StateAnswers {
+final class StateResponses {
 
     private final GroupReader reader;
 
-    StateAnswers(GroupReader reader) {
+    StateResponses(GroupReader reader) {
         this.reader = reader;
     }
 
     /** Returns the response to a begin request with an idempotency key, given the result of applying its record. */
-    LeaderAnswer keyedBegin(TransactionTable.Entry entry, ApplyResult result) {
+    LeaderAnswer forKeyedBegin(TransactionTable.Entry entry, ApplyResult result) {
         return switch (result) {
-            case ApplyResult.KeyOf other -> begunBefore(other.transaction(), other.sameDigest());
+            case ApplyResult.KeyOf other -> forDuplicateBegin(other.transaction(), other.sameDigest());
             case ApplyResult.OwnedBy owner -> LeaderAnswer.Plain.LEADER_CHANGED;
             case ApplyResult.Known known ->
                 switch (known) {
                     case SLOT_ELSEWHERE -> LeaderAnswer.Plain.SLOT_ELSEWHERE;
                     case DEAD, EXPIRED -> LeaderAnswer.Plain.LEADER_CHANGED;
-                    case APPLIED, COMMITTED, ABORTED, ONE_PHASE -> new LeaderAnswer.Shown(entry.show(), true);
+                    case APPLIED, COMMITTED, ABORTED, ONE_PHASE -> new LeaderAnswer.Shown(entry.toView(), true);
                 };
         };
     }
 
     /** Returns the response to a begin request whose idempotency key already identifies a transaction. */
-    LeaderAnswer begunBefore(TransactionId id, boolean sameDigest) {
-        return sameDigest ? shown(id) : new LeaderAnswer.KeyTaken(id);
+    LeaderAnswer forDuplicateBegin(TransactionId id, boolean sameDigest) {
+        return sameDigest ? currentView(id) : new LeaderAnswer.KeyTaken(id);
     }
 
     /**
      * Returns the current view of a transaction. If there is none, tells the caller to retry, unless the transaction
      * was lost in a restore.
      */
-    LeaderAnswer shown(TransactionId id) {
+    LeaderAnswer currentView(TransactionId id) {
         Transaction transaction = reader.show(id);
         if (transaction != null) {
             return new LeaderAnswer.Shown(transaction, false);
@@ -54,24 +54,24 @@ final class StateAnswers {
     }
 
     /** Returns the response to a request for a transaction that is neither in the table nor open in the log. */
-    LeaderAnswer to(Request.OfTransaction request) {
+    LeaderAnswer forRequest(Request.OfTransaction request) {
         OutcomeReader.Answer outcome = reader.outcome(request.id());
         return switch (outcome.status()) {
             case PENDING -> LeaderAnswer.Plain.LEADER_CHANGED;
             case EXPIRED -> LeaderAnswer.Plain.EXPIRED;
             case NEVER_ISSUED -> LeaderAnswer.Plain.NEVER_ISSUED;
             case COMMITTED, ABORTED -> {
-                Transaction shown = reader.show(request.id());
-                Transaction transaction = shown == null ? Transaction.finished(request.id(), outcome) : shown;
-                RequestRefusal refusal = refusalOf(request, outcome, transaction);
-                yield refusal == null
+                Transaction view = reader.show(request.id());
+                Transaction transaction = view == null ? Transaction.finished(request.id(), outcome) : view;
+                RequestRefusal rejection = rejectionOf(request, outcome, transaction);
+                yield rejection == null
                         ? new LeaderAnswer.Shown(transaction, false)
-                        : new LeaderAnswer.Refused(refusal, transaction);
+                        : new LeaderAnswer.Refused(rejection, transaction);
             }
         };
     }
 
-    private static @Nullable RequestRefusal refusalOf(
+    private static @Nullable RequestRefusal rejectionOf(
             Request.OfTransaction request, OutcomeReader.Answer known, Transaction transaction) {
         boolean committed = transaction.outcome() == Outcome.COMMITTED;
         return switch (request) {
@@ -86,11 +86,11 @@ final class StateAnswers {
 
     /** Returns whether a resolution is consistent with the retained state, so that a retry gets the same response. */
     private static boolean isResolved(
-            CoordinatorEvent.Resolved told, OutcomeReader.Answer known, Transaction transaction) {
-        boolean settled = transaction.heuristics().stream()
-                .anyMatch(h -> h.resolved() && h.participant().equals(told.participant()));
+            CoordinatorEvent.Resolved resolution, OutcomeReader.Answer known, Transaction transaction) {
+        boolean alreadyResolved = transaction.heuristics().stream()
+                .anyMatch(h -> h.resolved() && h.participant().equals(resolution.participant()));
         boolean isMember = transaction.outcome() == Outcome.ABORTED // An abort retains no member list.
-                || known.members().stream().anyMatch(m -> m.participant().equals(told.participant()));
-        return settled || isMember && told.outcome() == transaction.outcome();
+                || known.members().stream().anyMatch(m -> m.participant().equals(resolution.participant()));
+        return alreadyResolved || isMember && resolution.outcome() == transaction.outcome();
     }
 }

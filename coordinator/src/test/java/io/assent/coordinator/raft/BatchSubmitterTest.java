@@ -17,14 +17,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Whatever happens, one thing is told of a batch, and "refused" only if it is surely not in the log. */
-class SubmitterTest {
+class BatchSubmitterTest {
 
     private static final LogEntry.Origin THIS_RUN = new LogEntry.Origin("n1", 1);
     private static final BatchId BATCH = new BatchId(1_001);
 
     private final FakeEngine engine = new FakeEngine();
     private final List<String> told = new CopyOnWriteArrayList<>();
-    private final Submitter submitter = new Submitter(
+    private final BatchSubmitter submitter = new BatchSubmitter(
             "0",
             THIS_RUN,
             2,
@@ -51,7 +51,7 @@ class SubmitterTest {
         start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
-        assertThat(submitter.underWay(submitted.number).append()).isTrue();
+        assertThat(submitter.findPending(submitted.number).markAppended()).isTrue();
         submitted.answer.completeExceptionally(new IOException("not the leader"));
 
         await().untilAsserted(() -> assertThat(told).containsExactly("unknown 1001"));
@@ -60,7 +60,7 @@ class SubmitterTest {
     @Test
     void aBatchWhoseTimeIsOverInTheQueueIsRefusedAndNeverSubmitted() {
         submitter.append(BATCH, 1, List.of());
-        submitter.giveUpOlderThan(-1);
+        submitter.abandonOlderThan(-1);
         start();
         submitter.append(new BatchId(1_002), 1, List.of());
 
@@ -72,11 +72,11 @@ class SubmitterTest {
     void aBatchWhoseTimeIsOverInTheEngineIsNeverAppendedAfterItWasRefused() {
         start();
         submitter.append(BATCH, 1, List.of());
-        PendingBatch batch = submitter.underWay(engine.submitted().number);
-        submitter.giveUpOlderThan(-1);
+        PendingBatch batch = submitter.findPending(engine.submitted().number);
+        submitter.abandonOlderThan(-1);
 
         assertThat(told).containsExactly("refused 1001");
-        assertThat(batch.append()).isFalse();
+        assertThat(batch.markAppended()).isFalse();
     }
 
     @Test
@@ -84,11 +84,11 @@ class SubmitterTest {
         start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
-        submitter.underWay(submitted.number).append();
-        submitter.giveUpOlderThan(-1);
+        submitter.findPending(submitted.number).markAppended();
+        submitter.abandonOlderThan(-1);
 
         assertThat(told).containsExactly("unknown 1001");
-        assertThat(submitter.settle(submitted.entry)).isNull();
+        assertThat(submitter.completeApplied(submitted.entry)).isNull();
     }
 
     @Test
@@ -96,13 +96,15 @@ class SubmitterTest {
         start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
-        submitter.underWay(submitted.number).append();
+        submitter.findPending(submitted.number).markAppended();
 
-        assertThat(submitter.settle(new LogEntry(new LogEntry.Origin("n1", 2), submitted.number, 1, List.of())))
+        assertThat(submitter.completeApplied(
+                        new LogEntry(new LogEntry.Origin("n1", 2), submitted.number, 1, List.of())))
                 .isNull();
-        assertThat(submitter.settle(new LogEntry(new LogEntry.Origin("n2", 1), submitted.number, 1, List.of())))
+        assertThat(submitter.completeApplied(
+                        new LogEntry(new LogEntry.Origin("n2", 1), submitted.number, 1, List.of())))
                 .isNull();
-        assertThat(submitter.settle(submitted.entry).id()).isEqualTo(BATCH);
+        assertThat(submitter.completeApplied(submitted.entry).id()).isEqualTo(BATCH);
         submitted.answer.completeExceptionally(new IOException("too late"));
         assertThat(told).isEmpty();
     }
@@ -140,7 +142,7 @@ class SubmitterTest {
 
     private record Submitted(long number, LogEntry entry, CompletableFuture<RaftClientReply> answer) {}
 
-    private static final class FakeEngine implements Submitter.Engine {
+    private static final class FakeEngine implements BatchSubmitter.Engine {
 
         private final BlockingQueue<Submitted> all = new LinkedBlockingQueue<>();
         private volatile boolean outOfMemory;

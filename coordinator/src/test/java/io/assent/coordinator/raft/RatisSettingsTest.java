@@ -13,13 +13,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The engine's pools, made as the engine makes them. */
-class EngineSettingsTest {
+class RatisSettingsTest {
 
     private static final int BURST = 100;
     private static final int THREADS = 4;
 
     private final RaftProperties settings =
-            EngineSettings.of(LogCluster.properties(Map.of()), new Topology.Peer("n1", "127.0.0.1:1"));
+            RatisSettings.of(LogCluster.properties(Map.of()), new Topology.Peer("n1", "127.0.0.1:1"));
 
     private ThreadPoolExecutor pool(String name) {
         return (ThreadPoolExecutor)

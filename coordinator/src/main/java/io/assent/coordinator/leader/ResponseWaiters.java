@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the group's event loop.
  */
-final class AnswerWaiters {
+final class ResponseWaiters {
 
     private static final int MAX_WAITERS = 64;
 
@@ -26,21 +26,21 @@ final class AnswerWaiters {
     /** Enlistments that are waiting for their log record. Bounded by the number of records in flight. */
     private final IdentityHashMap<LogRecord, Enlistment> enlistments = new IdentityHashMap<>();
 
-    private record Enlistment(boolean isNew, CompletableFuture<LeaderAnswer> answer) {}
+    private record Enlistment(boolean isNew, CompletableFuture<LeaderAnswer> response) {}
 
-    private record Waiter(Group.Await await, CompletableFuture<LeaderAnswer> answer) {}
+    private record Waiter(Group.Await await, CompletableFuture<LeaderAnswer> response) {}
 
     /**
      * Registers a response to be completed when the transaction reaches the awaited point. Waiters that have given up
      * are removed first; if the transaction still has too many, the response is {@code OVERLOADED}.
      */
-    void await(TransactionId id, Group.Await await, CompletableFuture<LeaderAnswer> answer) {
+    void await(TransactionId id, Group.Await await, CompletableFuture<LeaderAnswer> response) {
         List<Waiter> list = waiters.computeIfAbsent(id, any -> new ArrayList<>(1));
-        list.removeIf(waiter -> waiter.answer().isDone());
+        list.removeIf(waiter -> waiter.response().isDone());
         if (list.size() >= MAX_WAITERS) {
-            answer.complete(LeaderAnswer.Plain.OVERLOADED);
+            response.complete(LeaderAnswer.Plain.OVERLOADED);
         } else {
-            list.add(new Waiter(await, answer));
+            list.add(new Waiter(await, response));
         }
     }
 
@@ -48,35 +48,35 @@ final class AnswerWaiters {
      * Delays the response to an enlistment until its record is applied. A participant that enlists itself relies on
      * later leaders knowing about its branch.
      */
-    void await(LogRecord record, boolean isNew, CompletableFuture<LeaderAnswer> answer) {
-        enlistments.put(record, new Enlistment(isNew, answer));
+    void await(LogRecord record, boolean isNew, CompletableFuture<LeaderAnswer> response) {
+        enlistments.put(record, new Enlistment(isNew, response));
     }
 
     /**
      * Completes the enlistment that is waiting for this record, if any. If the record did not take effect, the response
      * is {@code LEADER_CHANGED}, so that the caller retries.
      */
-    void applied(LogRecord record, ApplyResult result, TransactionTable.@Nullable Entry entry) {
-        if (enlistments.remove(record) instanceof Enlistment(var isNew, var answer)) {
-            answer.complete(
+    void completeEnlistment(LogRecord record, ApplyResult result, TransactionTable.@Nullable Entry entry) {
+        if (enlistments.remove(record) instanceof Enlistment(var isNew, var response)) {
+            response.complete(
                     entry != null && result == ApplyResult.Known.APPLIED
-                            ? new LeaderAnswer.Shown(entry.show(), isNew)
+                            ? new LeaderAnswer.Shown(entry.toView(), isNew)
                             : LeaderAnswer.Plain.LEADER_CHANGED);
         }
     }
 
     /** Completes the waiters whose condition is met by the transaction's current phase. */
-    void reached(TransactionTable.Entry entry) {
+    void completeReached(TransactionTable.Entry entry) {
         List<Waiter> list = waiters.get(entry.role().id());
         if (list == null) {
             return;
         }
         list.removeIf(waiter -> {
-            boolean over = isOver(entry, waiter.await());
-            if (over) {
-                waiter.answer().complete(answer(entry));
+            boolean satisfied = isSatisfied(entry, waiter.await());
+            if (satisfied) {
+                waiter.response().complete(toResponse(entry));
             }
-            return over;
+            return satisfied;
         });
         if (list.isEmpty()) {
             waiters.remove(entry.role().id());
@@ -87,17 +87,17 @@ final class AnswerWaiters {
     void drop(TransactionTable.Entry entry) {
         List<Waiter> list = waiters.remove(entry.role().id());
         if (list != null) {
-            list.forEach(waiter -> waiter.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+            list.forEach(waiter -> waiter.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
         }
     }
 
-    private static LeaderAnswer answer(TransactionTable.Entry entry) {
+    private static LeaderAnswer toResponse(TransactionTable.Entry entry) {
         return entry.role().phase() == Phase.EXPIRED
                 ? LeaderAnswer.Plain.EXPIRED
-                : new LeaderAnswer.Shown(entry.show(), false);
+                : new LeaderAnswer.Shown(entry.toView(), false);
     }
 
-    private static boolean isOver(TransactionTable.Entry entry, Group.Await await) {
+    private static boolean isSatisfied(TransactionTable.Entry entry, Group.Await await) {
         return switch (entry.role().phase()) {
             case COMMITTED, RECORDING, ABORTING, ABORTED, EXPIRED -> true;
             case COMMITTING -> await == Group.Await.DECISION;
@@ -109,9 +109,9 @@ final class AnswerWaiters {
     /** Completes all pending responses with {@code LEADER_CHANGED}. */
     void abandon() {
         waiters.values()
-                .forEach(list -> list.forEach(waiter -> waiter.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED)));
+                .forEach(list -> list.forEach(waiter -> waiter.response().complete(LeaderAnswer.Plain.LEADER_CHANGED)));
         waiters.clear();
-        enlistments.values().forEach(enlistment -> enlistment.answer().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        enlistments.values().forEach(enlistment -> enlistment.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
         enlistments.clear();
     }
 }

@@ -28,32 +28,32 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /** Starts the Ratis server and opens its groups. */
-final class EngineStart {
+final class RaftServerStarter {
 
-    private static final Logger LOG = LoggerFactory.getLogger(EngineStart.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RaftServerStarter.class);
 
     private final Topology topology;
-    private final OwnReplica own;
+    private final LocalReplica localReplica;
     private final LogProperties properties;
     private final @Nullable Tls tls;
-    private final Thread.UncaughtExceptionHandler crashes;
+    private final Thread.UncaughtExceptionHandler crashHandler;
 
     /**
      * Prepares a start.
      *
-     * @param crashes notified when a Ratis thread terminates with an exception
+     * @param crashHandler notified when a Ratis thread terminates with an exception
      */
-    EngineStart(
+    RaftServerStarter(
             Topology topology,
-            OwnReplica own,
+            LocalReplica localReplica,
             LogProperties properties,
             @Nullable Tls tls,
-            Thread.UncaughtExceptionHandler crashes) {
+            Thread.UncaughtExceptionHandler crashHandler) {
         this.topology = topology;
-        this.own = own;
+        this.localReplica = localReplica;
         this.properties = properties;
         this.tls = tls;
-        this.crashes = crashes;
+        this.crashHandler = crashHandler;
     }
 
     /**
@@ -62,21 +62,21 @@ final class EngineStart {
      * @throws StartupRefusedException if the server cannot be started
      */
     RaftServer run(DataDirectory directory, List<GroupLog> groups) {
-        Topology.Peer peer = topology.own();
-        checkReach(peer);
+        Topology.Peer peer = topology.localPeer();
+        checkExposure(peer);
         RaftServer server = null;
         boolean started = false;
         try {
             server = build(directory, groups);
             start(server, peer);
             for (GroupLog group : groups) {
-                add(server, group);
+                openGroup(server, group);
             }
             started = true;
             return server;
         } catch (IOException e) {
             throw new StartupRefusedException(
-                    "Failed to start the replicated log: " + rootOf(e) + ".",
+                    "Failed to start the replicated log: " + rootCauseMessage(e) + ".",
                     "See the cause below. Do not delete anything in " + topology.dataDir() + ".",
                     e);
         } finally {
@@ -90,7 +90,7 @@ final class EngineStart {
      * Requires TLS or {@code assent.raft.open} for a non-loopback address, because anyone who can reach the port can
      * modify the log and remove groups.
      */
-    private void checkReach(Topology.Peer peer) {
+    private void checkExposure(Topology.Peer peer) {
         boolean loopback;
         try {
             loopback = InetAddress.getByName(peer.host()).isLoopbackAddress();
@@ -109,22 +109,23 @@ final class EngineStart {
     }
 
     private RaftServer build(DataDirectory directory, List<GroupLog> groups) throws IOException {
-        Files.createDirectories(directory.groups());
+        Files.createDirectories(directory.groupsDirectory());
         var byId = groups.stream().collect(Collectors.toMap(GroupLog::id, GroupLog::machine));
-        RaftProperties settings = EngineSettings.of(properties, topology.own());
+        RaftProperties settings = RatisSettings.of(properties, topology.localPeer());
         // On creation, Ratis opens every group directory that it finds, without a member list. A group that has not yet
         // persisted its members would wait for them forever. So let it find none, and add each group with its members.
-        EngineSettings.directories(settings, directory.groups().resolve("none"), directory.removed());
+        RatisSettings.configureDirectories(
+                settings, directory.groupsDirectory().resolve("none"), directory.removedDirectory());
         RaftServer server = RaftServer.newBuilder()
-                .setServerId(RaftPeerId.valueOf(own.id()))
+                .setServerId(RaftPeerId.valueOf(localReplica.id()))
                 .setStateMachineRegistry(
                         id -> Objects.requireNonNull(byId.get(id), "This node does not host group " + id))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)
                 .setParameters(parameters())
-                .setThreadGroup(threads())
+                .setThreadGroup(createThreadGroup())
                 .build();
-        EngineSettings.directories(settings, directory.groups(), directory.removed());
+        RatisSettings.configureDirectories(settings, directory.groupsDirectory(), directory.removedDirectory());
         return server;
     }
 
@@ -146,7 +147,7 @@ final class EngineStart {
             server.start();
         } catch (ExitUtils.ExitException e) {
             throw new StartupRefusedException(
-                    "The replicated log cannot listen on " + peer.address() + ": " + rootOf(e) + ".",
+                    "The replicated log cannot listen on " + peer.address() + ": " + rootCauseMessage(e) + ".",
                     "Stop the process that uses the address, or correct the raft address of node " + peer.node()
                             + " in assent.cluster.nodes.",
                     e);
@@ -154,22 +155,22 @@ final class EngineStart {
     }
 
     /** Opens a group. Its directory is created if it is missing, and an existing one is never cleared. */
-    private void add(RaftServer server, GroupLog log) throws IOException {
-        RaftGroup group = RaftGroup.valueOf(log.id(), founders(log.group()));
+    private void openGroup(RaftServer server, GroupLog log) throws IOException {
+        RaftGroup group = RaftGroup.valueOf(log.id(), initialMembers(log.group()));
         var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
         Optional<Throwable> failure =
-                EngineCall.failureOf(() -> server.groupManagementAsync(request)).join();
+                RatisCall.failureOf(() -> server.groupManagementAsync(request)).join();
         if (failure.isPresent()) {
             throw new IOException("Failed to open group " + log.group().number(), failure.get());
         }
-        log.open(server.getDivision(log.id()), crashes);
+        log.open(server.getDivision(log.id()), crashHandler);
     }
 
     /**
      * Returns the initial members if this replica is one of them. A replacement learns the members when it is admitted.
      */
-    private List<RaftPeer> founders(Topology.Group group) {
-        return own.id().equals(topology.self())
+    private List<RaftPeer> initialMembers(Topology.Group group) {
+        return localReplica.id().equals(topology.self())
                 ? topology.peers().stream()
                         .filter(peer -> group.nodes().contains(peer.node()))
                         .map(peer -> peer.replica(peer.node()))
@@ -186,17 +187,17 @@ final class EngineStart {
         }
     }
 
-    private static String rootOf(Throwable failure) {
+    private static String rootCauseMessage(Throwable failure) {
         Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
         return root.getMessage() == null ? root.toString() : root.getMessage();
     }
 
     /** Returns a thread group for Ratis, through which the uncaught exceptions of its threads are handled. */
-    private ThreadGroup threads() {
+    private ThreadGroup createThreadGroup() {
         return new ThreadGroup("assent-log-engine") {
             @Override
             public void uncaughtException(Thread thread, Throwable failure) {
-                crashes.uncaughtException(thread, failure);
+                crashHandler.uncaughtException(thread, failure);
             }
         };
     }

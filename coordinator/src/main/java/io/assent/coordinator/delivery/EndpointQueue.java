@@ -1,7 +1,7 @@
 package io.assent.coordinator.delivery;
 
 import io.assent.coordinator.delivery.Backlog.BranchKey;
-import io.assent.coordinator.delivery.Backlog.Pending;
+import io.assent.coordinator.delivery.Backlog.PendingMessage;
 import io.assent.coordinator.leader.Delivery.Listener;
 import io.assent.coordinator.leader.Delivery.Outbound;
 import io.assent.coordinator.leader.Endpoints;
@@ -27,17 +27,17 @@ import org.slf4j.LoggerFactory;
  * The outgoing queue for one endpoint, shared by all groups.
  *
  * <p>Queued messages are sent as soon as a permit is available, in as few requests as the limits allow, and are retried
- * until they are answered. Messages are held back briefly for batching only while another request is in flight.
+ * until they receive a reply. Messages are held back briefly for batching only while another request is in flight.
  *
- * <p>The lane's lock is never held while encoding, sending or notifying a listener. A lane has at most one task queued
- * on the executor and at most one on the timer.
+ * <p>The queue's lock is never held while encoding, sending or notifying a listener. A queue has at most one task
+ * queued on the executor and at most one on the timer.
  */
-final class Lane {
+final class EndpointQueue {
 
-    private static final Logger log = LoggerFactory.getLogger(Lane.class);
+    private static final Logger log = LoggerFactory.getLogger(EndpointQueue.class);
 
-    /** The number of unanswered deliveries of a message after which its listener is notified of a failure. */
-    private static final int PATIENCE = 3;
+    /** The number of deliveries without a reply after which a message's listener is notified of a failure. */
+    private static final int MISSED_REPLY_THRESHOLD = 3;
 
     /** The time after which an outstanding response is reported as slow. */
     private static final long SLOW_MILLIS = 100;
@@ -45,41 +45,41 @@ final class Lane {
     /**
      * The maximum time to collect messages while an earlier request is in flight, since each request has a fixed cost.
      */
-    private static final long COLLECTING_MILLIS = 2;
+    private static final long BATCH_DELAY_MILLIS = 2;
 
     private final String endpoint;
-    private final LaneContext context;
+    private final DeliveryContext context;
     private final Backlog backlog;
     private final Routes routes;
     private final Set<Exchange> exchanges = new HashSet<>();
-    private final Set<Listener> behind = Collections.newSetFromMap(new IdentityHashMap<>());
-    private boolean pumping;
+    private final Set<Listener> capacityListeners = Collections.newSetFromMap(new IdentityHashMap<>());
+    private boolean draining;
     private boolean closed;
     private long idleSince;
-    private long collectsUntil;
-    private @Nullable Future<?> awakening;
-    private long awakensAt;
+    private long collectUntil;
+    private @Nullable Future<?> wakeUpTask;
+    private long wakeUpAt;
 
     /** An in-flight request. Compared by identity, since two requests can carry the same messages. */
     private static final class Exchange {
         private final Route route;
-        private final List<Pending> load;
+        private final List<PendingMessage> batch;
         private final boolean withHorizons;
         private final long startedAt;
 
-        Exchange(Route route, List<Pending> load, boolean withHorizons, long startedAt) {
+        Exchange(Route route, List<PendingMessage> batch, boolean withHorizons, long startedAt) {
             this.route = route;
-            this.load = load;
+            this.batch = batch;
             this.withHorizons = withHorizons;
             this.startedAt = startedAt;
         }
 
         List<Message> messages() {
-            return load.stream().map(Pending::message).toList();
+            return batch.stream().map(PendingMessage::message).toList();
         }
     }
 
-    Lane(String endpoint, LaneContext context) {
+    EndpointQueue(String endpoint, DeliveryContext context) {
         this.endpoint = endpoint;
         this.context = context;
         backlog = new Backlog(context.settings());
@@ -92,41 +92,41 @@ final class Lane {
     }
 
     /** Returns the number of queued messages, excluding those in flight. */
-    synchronized int waiting() {
-        return backlog.waiting();
+    synchronized int queuedCount() {
+        return backlog.queuedCount();
     }
 
     /**
      * Enqueues messages in order until the backlog is full.
      *
-     * @return the number of messages accepted, or -1 if the lane is closed
+     * @return the number of messages accepted, or -1 if the queue is closed
      */
     int offer(List<Outbound> messages, Listener listener) {
-        int taken = 0;
+        int accepted = 0;
         synchronized (this) {
             if (closed) {
                 return -1;
             }
             long now = now();
-            while (taken < messages.size() && backlog.offer(messages.get(taken), listener, now)) {
-                taken++;
+            while (accepted < messages.size() && backlog.offer(messages.get(accepted), listener, now)) {
+                accepted++;
             }
-            if (taken < messages.size()) {
-                behind.add(listener);
+            if (accepted < messages.size()) {
+                capacityListeners.add(listener);
             }
         }
-        startPump();
-        return taken;
+        startDrain();
+        return accepted;
     }
 
     /** Removes all messages of the listener, which receives no further notifications about them. */
     void withdraw(Listener listener) {
         synchronized (this) {
             backlog.withdraw(listener);
-            exchanges.forEach(exchange -> exchange.load.forEach(pending -> Backlog.withdraw(pending, listener)));
-            behind.remove(listener);
+            exchanges.forEach(exchange -> exchange.batch.forEach(pending -> Backlog.withdraw(pending, listener)));
+            capacityListeners.remove(listener);
         }
-        startPump();
+        startDrain();
     }
 
     /** Removes the listener's message for the branch of the given message, even if it is a newer one. */
@@ -135,16 +135,17 @@ final class Lane {
     }
 
     /**
-     * Closes this lane if it is no longer needed, and returns whether it is closed.
+     * Closes this queue if it is no longer needed, and returns whether it is closed.
      *
-     * @param inNeed whether another endpoint needs a lane, in which case this one is closed without waiting for the
-     *     idle timeout if it is empty or holds only ABORTs
+     * @param capacityNeeded whether another endpoint needs a queue, in which case this one is closed without waiting
+     *     for the idle timeout if it is empty or holds only ABORTs
      */
-    synchronized boolean retire(boolean inNeed) {
-        boolean unused = backlog.isEmpty() && exchanges.isEmpty() && behind.isEmpty();
-        boolean rested = now() - idleSince >= context.settings().laneIdle().toMillis();
-        boolean spared = unused && (inNeed || rested) || inNeed && behind.isEmpty() && backlog.hasOnlyAborts();
-        if (spared && !pumping && exchanges.isEmpty()) {
+    synchronized boolean closeIfUnused(boolean capacityNeeded) {
+        boolean unused = backlog.isEmpty() && exchanges.isEmpty() && capacityListeners.isEmpty();
+        boolean idleExpired = now() - idleSince >= context.settings().laneIdle().toMillis();
+        boolean closable = unused && (capacityNeeded || idleExpired)
+                || capacityNeeded && capacityListeners.isEmpty() && backlog.hasOnlyAborts();
+        if (closable && !draining && exchanges.isEmpty()) {
             close();
         }
         return closed;
@@ -154,7 +155,7 @@ final class Lane {
     synchronized void close() {
         if (!closed) {
             closed = true;
-            cancelAwakening();
+            cancelWakeUp();
             routes.close();
         }
     }
@@ -163,69 +164,69 @@ final class Lane {
         return context.clock().getAsLong();
     }
 
-    private void startPump() {
+    private void startDrain() {
         synchronized (this) {
-            if (closed || pumping) {
+            if (closed || draining) {
                 return;
             }
-            pumping = true;
+            draining = true;
         }
-        context.executor().execute(this::pump);
+        context.executor().execute(this::drain);
     }
 
     /** Sends all requests that can be sent now. */
-    private void pump() {
+    private void drain() {
         for (Exchange exchange = nextExchange(); exchange != null; exchange = nextExchange()) {
             send(exchange);
         }
-        tellOfRoom();
+        notifyCapacityListeners();
     }
 
     private synchronized @Nullable Exchange nextExchange() {
         long now = now();
-        backlog.awaken(now);
-        Exchange exchange = closed || isCollecting(now) ? null : load(now);
+        backlog.promoteDue(now);
+        Exchange exchange = closed || isCollecting(now) ? null : createExchange(now);
         if (exchange == null) {
-            pumping = false;
-            planAwakening(now);
+            draining = false;
+            scheduleWakeUp(now);
         } else {
             exchanges.add(exchange);
-            collectsUntil = now + COLLECTING_MILLIS;
+            collectUntil = now + BATCH_DELAY_MILLIS;
         }
         return exchange;
     }
 
     private boolean isCollecting(long now) {
-        return !exchanges.isEmpty() && now < collectsUntil;
+        return !exchanges.isEmpty() && now < collectUntil;
     }
 
-    private @Nullable Exchange load(long now) {
-        while (backlog.isReady()) {
+    private @Nullable Exchange createExchange(long now) {
+        while (backlog.hasReady()) {
             Routes.Choice choice = routes.choose(backlog, now);
             if (choice == null) {
                 return null;
             }
             Route route = choice.route();
-            List<Pending> load = backlog.take(route.batchLimit(), context.batchBytes(), choice.wanted(), now);
-            if (!load.isEmpty()) {
-                return new Exchange(route, load, route.areHorizonsDue(now), now);
+            List<PendingMessage> batch = backlog.take(route.batchLimit(), context.batchBytes(), choice.filter(), now);
+            if (!batch.isEmpty()) {
+                return new Exchange(route, batch, route.areHorizonsDue(now), now);
             }
-            route.unopen();
+            route.release();
         }
         return null;
     }
 
     private void send(Exchange exchange) {
-        Future<?> unused = request(exchange)
-                .thenAccept(answer -> arrived(exchange, answer))
-                .whenComplete((nothing, error) -> {
+        Future<?> unused = sendRequest(exchange)
+                .thenAccept(result -> handleResult(exchange, result))
+                .whenComplete((ignored, error) -> {
                     if (error != null) {
                         log.error("Failed to process a response: endpoint={}", exchange.route.url(), error);
                     }
                 });
     }
 
-    private CompletableFuture<DeliveryResult> request(Exchange exchange) {
+    private CompletableFuture<DeliveryResult> sendRequest(Exchange exchange) {
         try {
             List<String> horizons = exchange.withHorizons ? context.horizons().current() : List.of();
             return context.client().send(exchange.route.url(), exchange.messages(), horizons, now());
@@ -239,83 +240,87 @@ final class Lane {
         }
     }
 
-    private void arrived(Exchange exchange, DeliveryResult answer) {
+    private void handleResult(Exchange exchange, DeliveryResult result) {
         Map<BranchKey, Reply> replies = new HashMap<>();
-        answer.replies()
+        result.replies()
                 .forEach(reply -> replies.putIfAbsent(new BranchKey(reply.transaction(), reply.branch()), reply));
-        List<Runnable> news = new ArrayList<>();
+        List<Runnable> notifications = new ArrayList<>();
         long now = now();
         synchronized (this) {
             exchanges.remove(exchange);
-            boolean counts = exchange.route.returned(
-                    answer, exchange.load.size(), exchange.withHorizons, exchange.startedAt, now);
-            for (Pending pending : exchange.load) {
-                Runnable told = settle(exchange.route, pending, answer, replies.get(pending.branch()), now);
-                if (counts && !pending.isWithdrawn()) {
-                    news.add(told);
+            boolean reportable = exchange.route.recordResult(
+                    result, exchange.batch.size(), exchange.withHorizons, exchange.startedAt, now);
+            for (PendingMessage pending : exchange.batch) {
+                Runnable notification =
+                        updateBacklog(exchange.route, pending, result, replies.get(pending.branch()), now);
+                if (reportable && !pending.isWithdrawn()) {
+                    notifications.add(notification);
                 }
             }
             idleSince = now;
         }
         context.metrics()
-                .count(
-                        exchange.load.stream().map(Pending::outbound).toList(),
-                        answer.result(),
+                .recordRequest(
+                        exchange.batch.stream().map(PendingMessage::outbound).toList(),
+                        result.result(),
                         now - exchange.startedAt);
-        news.forEach(Lane::tell);
-        startPump();
+        notifications.forEach(EndpointQueue::notifySafely);
+        startDrain();
     }
 
-    /** Runs a listener notification and logs any exception, so that a faulty listener cannot stop the lane. */
-    static void tell(Runnable news) {
+    /** Runs a listener notification and logs any exception, so that a faulty listener cannot stop the queue. */
+    static void notifySafely(Runnable notifications) {
         try {
-            news.run();
+            notifications.run();
         } catch (RuntimeException e) {
             log.error("A delivery listener failed", e);
         }
     }
 
     /** Updates the backlog for one message of a completed request, and returns the notification for its listener. */
-    private Runnable settle(Route route, Pending pending, DeliveryResult answer, @Nullable Reply reply, long now) {
+    private Runnable updateBacklog(
+            Route route, PendingMessage pending, DeliveryResult result, @Nullable Reply reply, long now) {
         Listener listener = pending.listener();
         Message message = pending.message();
-        if (!answer.isOk()) {
-            backlog.undelivered(pending);
-            return () -> listener.failed(message, told(route, answer.error(), pending.tries()));
+        if (!result.isOk()) {
+            backlog.requeue(pending);
+            return () -> listener.failed(message, describeFailure(route, result.error(), pending.attempts()));
         }
         if (reply != null && message.isAnsweredBy(reply)) {
-            backlog.answered(pending);
+            backlog.markReplied(pending);
             return () -> listener.replied(message, reply);
         }
-        backlog.unanswered(pending, now);
-        String error = pending.unanswered() < PATIENCE || reply instanceof Reply.Expired ? null : unanswered(reply);
-        String said = error == null ? null : told(route, error, pending.tries());
+        backlog.scheduleResend(pending, now);
+        String error = pending.missedReplies() < MISSED_REPLY_THRESHOLD || reply instanceof Reply.Expired
+                ? null
+                : describeMissingReply(reply);
+        String description = error == null ? null : describeFailure(route, error, pending.attempts());
         return () -> {
             if (reply != null) {
                 listener.replied(message, reply);
             }
-            if (said != null) {
-                listener.failed(message, said);
+            if (description != null) {
+                listener.failed(message, description);
             }
         };
     }
 
-    private static String unanswered(@Nullable Reply reply) {
+    private static String describeMissingReply(@Nullable Reply reply) {
         return reply == null
                 ? "returned HTTP 200 without a reply to this message"
                 : "returned HTTP 200 with a reply of the wrong type for this message";
     }
 
-    private static String told(Route route, String error, int tries) {
+    private static String describeFailure(Route route, String error, int attempts) {
         return "Its endpoint " + route.url() + " " + error
-                + (tries == 1 ? " (1 attempt)." : " (" + tries + " attempts).");
+                + (attempts == 1 ? " (1 attempt)." : " (" + attempts + " attempts).");
     }
 
     /** Returns why the endpoint is currently failing or slow, or {@code null} if it is healthy. */
-    synchronized @Nullable String obstacle() {
-        Route failing = routes.main();
+    synchronized @Nullable String describeProblem() {
+        Route failing = routes.primary();
         if (failing.failures() > 0) {
-            return told(failing, failing.error(), failing.failures());
+            return describeFailure(failing, failing.error(), failing.failures());
         }
         return exchanges.stream()
                 .map(exchange -> now() - exchange.startedAt)
@@ -327,58 +332,58 @@ final class Lane {
     }
 
     /** Returns the current status of the endpoint. */
-    synchronized Endpoints.Endpoint show() {
-        Route main = routes.main();
+    synchronized Endpoints.Endpoint status() {
+        Route main = routes.primary();
         return new Endpoints.Endpoint(
                 endpoint,
-                backlog.waiting(),
+                backlog.queuedCount(),
                 main.failures() > 0,
-                obstacle(),
+                describeProblem(),
                 main.circuit().state());
     }
 
-    private void tellOfRoom() {
+    private void notifyCapacityListeners() {
         List<Listener> waiters;
         synchronized (this) {
-            if (behind.isEmpty() || !backlog.isHalfEmpty()) {
+            if (capacityListeners.isEmpty() || !backlog.isHalfEmpty()) {
                 return;
             }
-            waiters = List.copyOf(behind);
-            behind.clear();
+            waiters = List.copyOf(capacityListeners);
+            capacityListeners.clear();
         }
-        waiters.forEach(listener -> tell(() -> listener.laneFree(endpoint)));
+        waiters.forEach(listener -> notifySafely(() -> listener.laneFree(endpoint)));
     }
 
-    /** Schedules a pump for the next time at which a delay expires. A completed request always triggers one itself. */
-    private void planAwakening(long now) {
-        Long next = backlog.nextAwakening();
+    /** Schedules a drain for the next time at which a delay expires. A completed request always triggers one itself. */
+    private void scheduleWakeUp(long now) {
+        Long next = backlog.nextResendAt();
         long at = next == null ? Long.MAX_VALUE : next;
-        if (backlog.isReady()) {
-            at = isCollecting(now) ? collectsUntil : Math.min(at, routes.nextOpening(now, backlog.hasPrepare()));
+        if (backlog.hasReady()) {
+            at = isCollecting(now) ? collectUntil : Math.min(at, routes.nextAvailableAt(now, backlog.hasPrepare()));
         }
-        boolean planned = awakening != null && awakensAt <= at;
-        if (closed || planned || at == Long.MAX_VALUE) {
+        boolean alreadyScheduled = wakeUpTask != null && wakeUpAt <= at;
+        if (closed || alreadyScheduled || at == Long.MAX_VALUE) {
             return;
         }
-        cancelAwakening();
-        awakensAt = at;
-        long moment = at;
-        awakening = context.timer().schedule(() -> awaken(moment), Math.max(1, at - now), TimeUnit.MILLISECONDS);
+        cancelWakeUp();
+        wakeUpAt = at;
+        long scheduledAt = at;
+        wakeUpTask = context.timer().schedule(() -> wakeUp(scheduledAt), Math.max(1, at - now), TimeUnit.MILLISECONDS);
     }
 
-    private void awaken(long moment) {
+    private void wakeUp(long scheduledAt) {
         synchronized (this) {
-            if (awakensAt == moment) {
-                awakening = null;
+            if (wakeUpAt == scheduledAt) {
+                wakeUpTask = null;
             }
         }
-        startPump();
+        startDrain();
     }
 
-    private void cancelAwakening() {
-        if (awakening != null) {
-            awakening.cancel(false);
-            awakening = null;
+    private void cancelWakeUp() {
+        if (wakeUpTask != null) {
+            wakeUpTask.cancel(false);
+            wakeUpTask = null;
         }
     }
 }

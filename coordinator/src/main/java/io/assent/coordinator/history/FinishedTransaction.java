@@ -10,7 +10,7 @@ import io.assent.protocol.state.HeuristicOutcome;
 import java.util.List;
 
 /** A finished transaction and its timeline, as stored in the history. */
-record Finished(Transaction transaction, Timeline timeline) {
+record FinishedTransaction(Transaction transaction, Timeline timeline) {
 
     /**
      * Returns whether a transaction is likely to be investigated: it was aborted other than by its initiator, was
@@ -39,17 +39,17 @@ record Finished(Transaction transaction, Timeline timeline) {
      * Returns the timeline, marked incomplete if a heuristic outcome is unresolved. A later leader may have recorded
      * the resolution without updating this entry.
      */
-    Timeline told() {
-        boolean settled = transaction.heuristics().stream().allMatch(HeuristicOutcome::resolved);
-        return new Timeline(timeline.events(), timeline.complete() && settled);
+    Timeline reportedTimeline() {
+        boolean allResolved = transaction.heuristics().stream().allMatch(HeuristicOutcome::resolved);
+        return new Timeline(timeline.events(), timeline.complete() && allResolved);
     }
 
     /** Returns the transaction in the form that searches use. */
-    Listed listed() {
-        return new Listed(transaction.id(), bornAt(), () -> Situation.ended(transaction, List.of()));
+    Listed toListed() {
+        return new Listed(transaction.id(), beganAt(), () -> Situation.ended(transaction, List.of()));
     }
 
-    long bornAt() {
+    long beganAt() {
         return Listed.bornAt(transaction.createdAt(), transaction.decidedAt());
     }
 }

@@ -13,14 +13,14 @@ import org.slf4j.LoggerFactory;
  * The identity under which this node takes part in its groups, and how it must start.
  *
  * @param id the replica id, which is the same in every group
- * @param enters whether this is a new replica that belongs to no group yet and has made no promises; the node's
+ * @param joins whether this is a new replica that belongs to no group yet and has made no promises; the node's
  *     previous replica must be removed from its groups before Ratis starts
  * @param restores whether the groups are to be restored from backups
  * @param hasData whether the replica has logs on disk
  */
-record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) {
+record LocalReplica(String id, boolean joins, boolean restores, boolean hasData) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(OwnReplica.class);
+    private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 
     /**
      * Determines the identity from the marker and the data directory. A node without data gets a new replica id if it
@@ -28,27 +28,27 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
      *
      * @throws StartupRefusedException if the marker cannot be read, or a restore finds partial data
      */
-    static OwnReplica of(Topology topology, @Nullable Path elsewhere) {
-        Path file = NodeMarker.file(topology.dataDir(), elsewhere);
+    static LocalReplica of(Topology topology, @Nullable Path markerPath) {
+        Path file = NodeMarker.file(topology.dataDir(), markerPath);
         try {
             NodeMarker marker = NodeMarker.read(file);
             if (marker != null && !marker.node().equals(topology.self())) {
-                return new OwnReplica(topology.self(), false, false, true); // Opening the directory will fail.
+                return new LocalReplica(topology.self(), false, false, true); // Opening the directory will fail.
             }
-            boolean hasData = hasFiles(DataDirectory.groupsOf(topology.dataDir()));
+            boolean hasData = hasFiles(DataDirectory.groupsDirectoryOf(topology.dataDir()));
             if (topology.backups() != null) {
                 if (isEmpty(topology)) {
-                    return new OwnReplica(ReplicaId.anotherOf(topology.self()), false, true, false);
+                    return new LocalReplica(ReplicaId.generate(topology.self()), false, true, false);
                 }
-                refuseUnlessWhole(topology, hasData);
+                checkSkippedRestore(topology, hasData);
             }
-            if (marker != null && marker.entering()) {
-                return new OwnReplica(marker.replica(), true, false, false);
+            if (marker != null && marker.joining()) {
+                return new LocalReplica(marker.replica(), true, false, false);
             }
             if (topology.joins() && isEmpty(topology)) {
-                return new OwnReplica(ReplicaId.anotherOf(topology.self()), true, false, false);
+                return new LocalReplica(ReplicaId.generate(topology.self()), true, false, false);
             }
-            return new OwnReplica(marker == null ? topology.self() : marker.replica(), false, false, hasData);
+            return new LocalReplica(marker == null ? topology.self() : marker.replica(), false, false, hasData);
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "The file " + file + " cannot be read: " + e + ".",
@@ -61,7 +61,7 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
      * Fails startup if a restore finds acceptor data but no logs. The node would otherwise start an empty cluster that
      * the operator could mistake for the restored one. If there are logs, only warns that the restore is skipped.
      */
-    private static void refuseUnlessWhole(Topology topology, boolean hasData) {
+    private static void checkSkippedRestore(Topology topology, boolean hasData) {
         if (!hasData) {
             throw new StartupRefusedException(
                     "Cannot restore the groups because " + topology.dataDir() + " is not empty.",
@@ -77,7 +77,7 @@ record OwnReplica(String id, boolean enters, boolean restores, boolean hasData) 
      * promises.
      */
     private static boolean isEmpty(Topology topology) throws IOException {
-        return !hasFiles(DataDirectory.groupsOf(topology.dataDir()))
+        return !hasFiles(DataDirectory.groupsDirectoryOf(topology.dataDir()))
                 && !hasFiles(topology.dataDir().resolve("acceptors"));
     }
 

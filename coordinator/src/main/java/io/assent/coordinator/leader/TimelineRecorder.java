@@ -16,31 +16,31 @@ import java.util.List;
  * Derives timeline events by comparing a role's state before and after a step. The same rules serve all protocols, so
  * no protocol has to report events itself.
  */
-record TimelineRules(CompactTimeline timeline, CoordinatorRole before, CoordinatorRole next, long now) {
+record TimelineRecorder(CompactTimeline timeline, CoordinatorRole before, CoordinatorRole next, long now) {
 
     private static final String ONE_PHASE = "ONE_PHASE";
 
     /** Adds the events of a step to the timeline. */
-    static void note(CompactTimeline timeline, CoordinatorRole before, Step step, long now) {
-        TimelineRules rules = new TimelineRules(timeline, before, step.next(), now);
-        rules.noteMembers();
-        rules.noteMessages(step.send());
-        rules.noteVotes();
-        rules.notePreCommits();
-        rules.noteOutcome();
-        rules.noteAnswers();
+    static void recordStep(CompactTimeline timeline, CoordinatorRole before, Step step, long now) {
+        TimelineRecorder rules = new TimelineRecorder(timeline, before, step.next(), now);
+        rules.recordMembers();
+        rules.recordMessages(step.send());
+        rules.recordVotes();
+        rules.recordPreCommits();
+        rules.recordOutcome();
+        rules.recordAcknowledgements();
     }
 
-    private void noteMembers() {
-        boolean asked = before.phase() == Phase.ACTIVE && isAskedToCommit();
-        if (!before.members().equals(next.members()) && (asked || next.phase() == Phase.ACTIVE)) {
+    private void recordMembers() {
+        boolean commitRequested = before.phase() == Phase.ACTIVE && isCommitRequested();
+        if (!before.members().equals(next.members()) && (commitRequested || next.phase() == Phase.ACTIVE)) {
             for (Member member : next.members()) {
                 if (before.member(member.participant()).isEmpty()) {
                     timeline.add(now, Timeline.Type.ENLISTED, member.participant(), null);
                 }
             }
         }
-        if (asked) {
+        if (commitRequested) {
             timeline.add(now, Timeline.Type.COMMIT_ASKED, null, null);
         }
     }
@@ -49,7 +49,7 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
      * Returns whether a commit request caused this step of an active transaction. Such a request either advances the
      * transaction or aborts it because of the votes or branches that it carries.
      */
-    private boolean isAskedToCommit() {
+    private boolean isCommitRequested() {
         AbortReason reason = next.reason();
         return switch (next.phase()) {
             case PREPARING, DECIDING, DELEGATING, COMMITTING, COMMITTED -> true;
@@ -61,7 +61,7 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         };
     }
 
-    private void noteMessages(List<Message> sent) {
+    private void recordMessages(List<Message> sent) {
         for (Message message : sent) {
             if (message instanceof Message.Prepare) {
                 timeline.add(now, Timeline.Type.PREPARE_SENT, message.branch(), null);
@@ -71,7 +71,7 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         }
     }
 
-    private void noteVotes() {
+    private void recordVotes() {
         if (before.members().equals(next.members())) {
             return;
         }
@@ -84,7 +84,7 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         }
     }
 
-    private void notePreCommits() {
+    private void recordPreCommits() {
         if (!next.id().protocol().preCommits()) {
             return;
         }
@@ -96,7 +96,7 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         }
     }
 
-    private void noteOutcome() {
+    private void recordOutcome() {
         Outcome outcome = next.outcome();
         if (outcome == null || before.outcome() != null) {
             return;
@@ -107,9 +107,9 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
         } else if (reason == null) {
             timeline.add(now, Timeline.Type.ABORTED, null, null);
         } else {
-            String words = reason.message();
+            String message = reason.message();
             String code = reason.code().name();
-            timeline.add(now, Timeline.Type.ABORTED, reason.branch(), words == null ? code : code + ": " + words);
+            timeline.add(now, Timeline.Type.ABORTED, reason.branch(), message == null ? code : code + ": " + message);
         }
     }
 
@@ -117,14 +117,14 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
      * Records new heuristic outcomes and acknowledgements. The reply in a one-phase commit is skipped, because it is
      * already recorded as the vote and the outcome.
      */
-    private void noteAnswers() {
-        Acknowledgements known = before.progress();
+    private void recordAcknowledgements() {
+        Acknowledgements previous = before.progress();
         Acknowledgements progress = next.progress();
-        if (known.equals(progress) || next.phase() == Phase.RECORDING) {
+        if (previous.equals(progress) || next.phase() == Phase.RECORDING) {
             return;
         }
         List<HeuristicOutcome> reported = progress.heuristics()
-                .subList(known.heuristics().size(), progress.heuristics().size());
+                .subList(previous.heuristics().size(), progress.heuristics().size());
         for (HeuristicOutcome heuristic : reported) {
             timeline.add(
                     now,
@@ -132,10 +132,12 @@ record TimelineRules(CompactTimeline timeline, CoordinatorRole before, Coordinat
                     heuristic.participant(),
                     heuristic.kind().name());
         }
-        List<String> answered = progress.acknowledged()
-                .subList(known.acknowledged().size(), progress.acknowledged().size());
-        for (String participant : answered) {
-            if (reported.stream().noneMatch(one -> one.participant().equals(participant))) {
+        List<String> acknowledged = progress.acknowledged()
+                .subList(previous.acknowledged().size(), progress.acknowledged().size());
+        for (String participant : acknowledged) {
+            if (reported.stream()
+                    .noneMatch(
+                            heuristicOutcome -> heuristicOutcome.participant().equals(participant))) {
                 timeline.add(now, Timeline.Type.ACKNOWLEDGED, participant, null);
             }
         }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An acceptor lets go of what the log has learned and forgotten (Q6), and of nothing else. */
 @Tag("Q6")
-class AcceptorUpkeepTest {
+class AcceptorMaintenanceTest {
 
     private static final Registered J = new Registered(List.of(new Address("a", "http://a")));
 
@@ -50,7 +50,7 @@ class AcceptorUpkeepTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private NodeClient client;
     private OwnAcceptors acceptors;
-    private AcceptorUpkeep upkeep;
+    private AcceptorMaintenance upkeep;
 
     @BeforeEach
     void open() {
@@ -77,10 +77,10 @@ class AcceptorUpkeepTest {
                     throw new AssertionError(reason, cause);
                 },
                 new AcceptorMetrics(meters));
-        upkeep = new AcceptorUpkeep(acceptors);
+        upkeep = new AcceptorMaintenance(acceptors);
         log.isCaughtUp();
         acceptors.start();
-        upkeep.watch();
+        upkeep.checkAcceptors();
     }
 
     @AfterEach
@@ -148,7 +148,7 @@ class AcceptorUpkeepTest {
                 });
             }
             await().until(() -> born.get() > 100);
-            Future<?> round = threads.submit(upkeep::keepUp);
+            Future<?> round = threads.submit(upkeep::syncWithLog);
             try {
                 await().atMost(Duration.ofSeconds(60)).until(round::isDone);
             } finally {
@@ -167,7 +167,7 @@ class AcceptorUpkeepTest {
             }
         }
 
-        upkeep.keepUp();
+        upkeep.syncWithLog();
 
         assertThat(unlearned())
                 .containsExactly(
@@ -191,14 +191,14 @@ class AcceptorUpkeepTest {
         vote(2);
         logLearns(1);
         assertThat(held()).isEqualTo(2);
-        upkeep.keepUp();
+        upkeep.syncWithLog();
         assertThat(held()).isEqualTo(1);
         assertThat(ask(new AcceptorRequest.VoteBundle(born(1), J, List.of("a"))))
                 .isEqualTo(new AcceptorReply.Rejected(born(1), AcceptorReply.Reason.LEARNED));
         logForgets(1);
 
-        upkeep.keepUp();
-        upkeep.keepUp();
+        upkeep.syncWithLog();
+        upkeep.syncWithLog();
 
         assertThat(held()).isEqualTo(1);
         assertThat(ask(new AcceptorRequest.VoteBundle(born(1), J, List.of("a"))))
@@ -209,8 +209,8 @@ class AcceptorUpkeepTest {
     void aGroupThatNeverHadAcceptorsCostsNoWrite() {
         logForgets(1);
 
-        upkeep.keepUp();
-        upkeep.keepUp();
+        upkeep.syncWithLog();
+        upkeep.syncWithLog();
 
         assertThat(meters.find("assent.acceptor.requests")
                         .tags("kind", "forget")

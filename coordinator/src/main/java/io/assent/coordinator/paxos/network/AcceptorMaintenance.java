@@ -25,20 +25,20 @@ import org.springframework.stereotype.Component;
  */
 @Component
 @EnableScheduling
-final class AcceptorUpkeep {
+final class AcceptorMaintenance {
 
-    private static final Logger LOG = LoggerFactory.getLogger(AcceptorUpkeep.class);
-    private static final int PAGE = 512;
-    private static final long PATIENCE_SECONDS = 30;
+    private static final Logger LOG = LoggerFactory.getLogger(AcceptorMaintenance.class);
+    private static final int PAGE_SIZE = 512;
+    private static final long TIMEOUT_SECONDS = 30;
 
     private final OwnAcceptors acceptors;
 
     /** The incarnation seen and the horizon last passed to the acceptor, by group. */
-    private final Map<Integer, Seen> seen = new ConcurrentHashMap<>();
+    private final Map<Integer, Progress> progressByGroup = new ConcurrentHashMap<>();
 
-    private record Seen(long incarnation, Horizon told) {}
+    private record Progress(long incarnation, Horizon horizon) {}
 
-    AcceptorUpkeep(OwnAcceptors acceptors) {
+    AcceptorMaintenance(OwnAcceptors acceptors) {
         this.acceptors = acceptors;
     }
 
@@ -47,44 +47,44 @@ final class AcceptorUpkeep {
      * replica (Q1).
      */
     @Scheduled(fixedDelay = 1, timeUnit = TimeUnit.SECONDS)
-    void watch() {
-        acceptors.watch();
+    void checkAcceptors() {
+        acceptors.openOrVerify();
     }
 
     /** Passes new outcomes and the current horizon to each open acceptor in turn. */
     @Scheduled(fixedDelay = 5, timeUnit = TimeUnit.SECONDS)
-    void keepUp() {
+    void syncWithLog() {
         for (OwnAcceptor acceptor : acceptors.all()) {
             if (acceptor.self() != null) {
-                keepUp(acceptor);
+                syncWithLog(acceptor);
             }
         }
     }
 
-    private void keepUp(OwnAcceptor acceptor) {
+    private void syncWithLog(OwnAcceptor acceptor) {
         try {
             GroupState state = acceptor.log().state();
             Horizon horizon = state.horizon();
-            learn(acceptor, state);
-            forget(acceptor, state, horizon);
+            passOutcomes(acceptor, state);
+            passHorizon(acceptor, state, horizon);
         } catch (CompletionException e) {
             LOG.debug("Failed to pass outcomes to the acceptor, will retry: group={}", acceptor.group(), e);
         }
     }
 
-    private static <T> T await(CompletableFuture<T> answer) {
-        return answer.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+    private static <T> T await(CompletableFuture<T> future) {
+        return future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 
     /**
      * Marks the acceptor's transactions as learned if the log has their outcome. Stops at the first partial page,
      * leaving transactions that arrive meanwhile to the next run.
      */
-    private static void learn(OwnAcceptor acceptor, GroupState state) {
+    private static void passOutcomes(OwnAcceptor acceptor, GroupState state) {
         TransactionId after = null;
         List<TransactionId> held;
         do {
-            held = await(acceptor.submit(new AcceptorRequest.ListUnlearned(after, PAGE)))
+            held = await(acceptor.submit(new AcceptorRequest.ListUnlearned(after, PAGE_SIZE)))
                             instanceof AcceptorReply.Unlearned page
                     ? page.held()
                     : List.of();
@@ -93,12 +93,12 @@ final class AcceptorUpkeep {
                     .map(id -> acceptor.submit(new AcceptorRequest.Learned(id)))
                     .toArray(CompletableFuture[]::new)));
             after = held.isEmpty() ? null : held.getLast();
-        } while (held.size() == PAGE);
+        } while (held.size() == PAGE_SIZE);
     }
 
-    private static boolean isTerminal(TransactionStatus standing) {
-        return standing instanceof TransactionStatus.Finished
-                || standing instanceof TransactionStatus.Open open
+    private static boolean isTerminal(TransactionStatus status) {
+        return status instanceof TransactionStatus.Finished
+                || status instanceof TransactionStatus.Open open
                         && open.transaction().isTerminal();
     }
 
@@ -109,17 +109,17 @@ final class AcceptorUpkeep {
      * incarnation. Initializing a group does not set the two atomically, so the horizon is passed only if the previous
      * run already saw the same incarnation.
      */
-    private void forget(OwnAcceptor acceptor, GroupState state, Horizon horizon) {
+    private void passHorizon(OwnAcceptor acceptor, GroupState state, Horizon horizon) {
         LogRecord.Founded founded = state.founded();
         if (founded == null || state.acceptors().all().isEmpty()) {
             return;
         }
-        Seen before = seen.get(acceptor.group());
-        if (before == null || before.incarnation() != founded.incarnation()) {
-            seen.put(acceptor.group(), new Seen(founded.incarnation(), Horizon.NONE));
-        } else if (horizon.compareTo(before.told()) > 0) {
+        Progress previous = progressByGroup.get(acceptor.group());
+        if (previous == null || previous.incarnation() != founded.incarnation()) {
+            progressByGroup.put(acceptor.group(), new Progress(founded.incarnation(), Horizon.NONE));
+        } else if (horizon.compareTo(previous.horizon()) > 0) {
             await(acceptor.submit(new AcceptorRequest.Forget(founded.incarnation(), horizon)));
-            seen.put(acceptor.group(), new Seen(founded.incarnation(), horizon));
+            progressByGroup.put(acceptor.group(), new Progress(founded.incarnation(), horizon));
         }
     }
 }

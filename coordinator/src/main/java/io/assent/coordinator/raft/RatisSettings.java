@@ -12,7 +12,7 @@ import org.apache.ratis.util.TimeDuration;
 import org.springframework.util.unit.DataSize;
 
 /** Builds the Ratis configuration from {@link LogProperties} and from fixed values that must not be configurable. */
-final class EngineSettings {
+final class RatisSettings {
 
     /** Disables the close threshold. Ratis silently closes the server after a JVM pause that exceeds it. */
     private static final TimeDuration NEVER = TimeDuration.valueOf(3_650, TimeUnit.DAYS);
@@ -28,33 +28,37 @@ final class EngineSettings {
      */
     private static final int THREADS = 4;
 
-    private EngineSettings() {}
+    private RatisSettings() {}
 
-    static RaftProperties of(LogProperties properties, Topology.Peer own) {
+    static RaftProperties of(LogProperties properties, Topology.Peer localPeer) {
         RaftProperties settings = new RaftProperties();
-        GrpcConfigKeys.Server.setHost(settings, own.host());
-        GrpcConfigKeys.Server.setPort(settings, own.port());
-        election(settings, properties.election());
-        durability(settings);
-        append(settings, properties.append());
-        segments(settings, properties.segment());
-        snapshots(settings, properties.snapshot());
-        RaftServerConfigKeys.setStagingTimeout(settings, time(properties.stagingTimeout()));
+        GrpcConfigKeys.Server.setHost(settings, localPeer.host());
+        GrpcConfigKeys.Server.setPort(settings, localPeer.port());
+        configureElection(settings, properties.election());
+        configureDurability(settings);
+        configureAppend(settings, properties.append());
+        configureSegments(settings, properties.segment());
+        configureSnapshots(settings, properties.snapshot());
+        RaftServerConfigKeys.setStagingTimeout(settings, toTimeDuration(properties.stagingTimeout()));
         RaftServerConfigKeys.setCloseThreshold(settings, NEVER);
-        threads(settings);
+        configureThreads(settings);
         return settings;
     }
 
-    /** Sets the storage directories. Separate from the rest because Ratis reads them twice; see {@link EngineStart}. */
-    static void directories(RaftProperties settings, Path groups, Path removed) {
+    /**
+     * Sets the storage directories. Separate from the rest because Ratis reads them twice; see {@link
+     * RaftServerStarter}.
+     */
+    static void configureDirectories(RaftProperties settings, Path groups, Path removed) {
         RaftServerConfigKeys.setStorageDir(settings, List.of(groups.toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(settings, removed.toFile());
     }
 
-    private static void election(RaftProperties settings, LogProperties.Election election) {
-        RaftServerConfigKeys.Rpc.setTimeoutMin(settings, time(election.timeoutMin()));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(settings, time(election.timeoutMax()));
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(settings, time(election.stepDownWait()));
+    private static void configureElection(RaftProperties settings, LogProperties.Election election) {
+        RaftServerConfigKeys.Rpc.setTimeoutMin(settings, toTimeDuration(election.timeoutMin()));
+        RaftServerConfigKeys.Rpc.setTimeoutMax(settings, toTimeDuration(election.timeoutMax()));
+        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+                settings, toTimeDuration(election.stepDownWait()));
     }
 
     /**
@@ -62,7 +66,7 @@ final class EngineSettings {
      * bounded cached pool would never grow beyond one thread, because it adds threads only when its queue is full,
      * which never happens.
      */
-    private static void threads(RaftProperties settings) {
+    private static void configureThreads(RaftProperties settings) {
         RaftServerConfigKeys.ThreadPool.setServerCached(settings, false);
         RaftServerConfigKeys.ThreadPool.setServerSize(settings, THREADS);
         // This pool serves network clients. There are none, and the bound limits what an unexpected one can consume.
@@ -70,7 +74,7 @@ final class EngineSettings {
         RaftServerConfigKeys.ThreadPool.setClientSize(settings, THREADS);
     }
 
-    private static void durability(RaftProperties settings) {
+    private static void configureDurability(RaftProperties settings) {
         RaftServerConfigKeys.Log.setCorruptionPolicy(settings, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(settings, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(settings, false);
@@ -79,24 +83,24 @@ final class EngineSettings {
         RaftServerConfigKeys.Read.setLeaderLeaseEnabled(settings, false);
     }
 
-    private static void append(RaftProperties settings, LogProperties.Append append) {
+    private static void configureAppend(RaftProperties settings, LogProperties.Append append) {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
-        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(settings, size(append.bufferSize()));
-        RaftServerConfigKeys.Write.setByteLimit(settings, size(append.pendingSize()));
-        RaftServerConfigKeys.RetryCache.setExpiryTime(settings, time(append.retryCacheExpiry()));
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(settings, toSizeInBytes(append.bufferSize()));
+        RaftServerConfigKeys.Write.setByteLimit(settings, toSizeInBytes(append.pendingSize()));
+        RaftServerConfigKeys.RetryCache.setExpiryTime(settings, toTimeDuration(append.retryCacheExpiry()));
     }
 
-    private static void segments(RaftProperties settings, LogProperties.Segment segment) {
-        RaftServerConfigKeys.Log.setSegmentSizeMax(settings, size(segment.size()));
-        RaftServerConfigKeys.Log.setPreallocatedSize(settings, size(segment.preallocated()));
+    private static void configureSegments(RaftProperties settings, LogProperties.Segment segment) {
+        RaftServerConfigKeys.Log.setSegmentSizeMax(settings, toSizeInBytes(segment.size()));
+        RaftServerConfigKeys.Log.setPreallocatedSize(settings, toSizeInBytes(segment.preallocated()));
         // Ratis requires the write buffer to hold a whole message to a follower plus the framing of an entry.
         RaftServerConfigKeys.Log.setWriteBufferSize(
                 settings, SizeInBytes.valueOf(segment.writeBuffer().toBytes() + FRAME_BYTES));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(settings, segment.cachedSegments());
-        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(settings, size(segment.cachedSize()));
+        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(settings, toSizeInBytes(segment.cachedSize()));
     }
 
-    private static void snapshots(RaftProperties settings, LogProperties.Snapshot snapshot) {
+    private static void configureSnapshots(RaftProperties settings, LogProperties.Snapshot snapshot) {
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(settings, true);
         RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(settings, snapshot.threshold());
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(settings, snapshot.onStop());
@@ -106,11 +110,11 @@ final class EngineSettings {
         RaftServerConfigKeys.Log.setPurgeGap(settings, (int) Math.min(PURGE_GAP, snapshot.threshold()));
     }
 
-    private static TimeDuration time(Duration duration) {
+    private static TimeDuration toTimeDuration(Duration duration) {
         return TimeDuration.valueOf(duration.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static SizeInBytes size(DataSize size) {
+    private static SizeInBytes toSizeInBytes(DataSize size) {
         return SizeInBytes.valueOf(size.toBytes());
     }
 }

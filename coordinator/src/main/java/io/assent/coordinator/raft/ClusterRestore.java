@@ -31,9 +31,9 @@ import org.springframework.util.FileSystemUtils;
  * @param replica a new, previously unused id for this node's replicas
  * @param backups the directory that contains one backup file per group
  */
-record Restoration(Topology topology, String replica, Path backups) {
+record ClusterRestore(Topology topology, String replica, Path backups) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Restoration.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterRestore.class);
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
@@ -54,7 +54,7 @@ record Restoration(Topology topology, String replica, Path backups) {
     }
 
     private void checkGroups() throws IOException {
-        Set<String> missing = topology.groups().stream()
+        Set<String> required = topology.groups().stream()
                 .map(group -> BackupFile.nameOf(group.number()))
                 .collect(Collectors.toCollection(TreeSet::new));
         Set<String> present = new TreeSet<>();
@@ -65,10 +65,10 @@ record Restoration(Topology topology, String replica, Path backups) {
                         .forEach(present::add);
             }
         }
-        if (!present.equals(missing)) {
+        if (!present.equals(required)) {
             throw new StartupRefusedException(
                     "The directory " + backups + " contains the backups " + present + ", but the cluster needs "
-                            + missing + ".",
+                            + required + ".",
                     "Put the backup of each group in that directory, and keep the original value of assent.cluster.groups.");
         }
         if (topology.hosted().count() != topology.groups().size()) {
@@ -83,27 +83,29 @@ record Restoration(Topology topology, String replica, Path backups) {
         Path file = backups.resolve(BackupFile.nameOf(group));
         BackupFile backup = read(file);
         GroupState state = backup.state();
-        LogRecord.Founded before = state.founded();
-        if (before == null || state.group() != group) {
+        LogRecord.Founded previous = state.founded();
+        if (previous == null || state.group() != group) {
             throw new StartupRefusedException(
                     "The file " + file + " is a backup of "
-                            + (before == null ? "an empty group" : "group " + state.group()) + ".",
+                            + (previous == null ? "an empty group" : "group " + state.group()) + ".",
                     "Name each backup after its group.");
         }
-        state.foundAnew(following(before));
-        TermIndex at = backup.at();
+        state.foundAnew(nextIncarnation(previous));
+        TermIndex position = backup.position();
         Path current = Files.createDirectories(directory.resolve("current"));
         // Record a vote for this replica in the backup's term, so that the first term it can lead is the next one.
-        Files.writeString(current.resolve("raft-meta"), "term=" + at.getTerm() + "\nvotedFor=" + replica + "\n");
-        Files.write(current.resolve("raft-meta.conf"), membersAt(at).toByteArray());
+        Files.writeString(current.resolve("raft-meta"), "term=" + position.getTerm() + "\nvotedFor=" + replica + "\n");
+        Files.write(current.resolve("raft-meta.conf"), configurationAt(position).toByteArray());
         Path snapshots = Files.createDirectories(directory.resolve("sm"));
         SnapshotStore.write(
-                state, snapshots.resolve(SimpleStateMachineStorage.getSnapshotFileName(at.getTerm(), at.getIndex())));
+                state,
+                snapshots.resolve(
+                        SimpleStateMachineStorage.getSnapshotFileName(position.getTerm(), position.getIndex())));
         LOG.info(
                 "Restored from a backup: group={} file={} position={} finishedTransactions={} unfinishedTransactions={}",
                 group,
                 file,
-                at,
+                position,
                 state.finishedCount(),
                 state.open().size());
     }
@@ -119,25 +121,25 @@ record Restoration(Topology topology, String replica, Path backups) {
         }
     }
 
-    private LogEntryProto membersAt(TermIndex at) {
+    private LogEntryProto configurationAt(TermIndex position) {
         return LogEntryProto.newBuilder()
-                .setTerm(at.getTerm())
-                .setIndex(at.getIndex())
+                .setTerm(position.getTerm())
+                .setIndex(position.getIndex())
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
-                        .addPeers(topology.own().replica(replica).getRaftPeerProto()))
+                        .addPeers(topology.localPeer().replica(replica).getRaftPeerProto()))
                 .build();
     }
 
     /** Creates the FOUNDED record with a random incarnation above the previous one, so that ids still sort by age. */
-    private static LogRecord.Founded following(LogRecord.Founded before) {
-        long left = -1 - before.incarnation();
-        if (left == 0) {
+    private static LogRecord.Founded nextIncarnation(LogRecord.Founded previous) {
+        long available = -1 - previous.incarnation();
+        if (available == 0) {
             throw new StartupRefusedException(
                     "The backup already has the highest possible incarnation number.", "Start a new cluster instead.");
         }
         byte[] key = new byte[IncarnationKey.LENGTH];
         RANDOM.nextBytes(key);
-        long incarnation = before.incarnation() + 1 + Long.remainderUnsigned(RANDOM.nextLong(), left);
-        return new LogRecord.Founded(incarnation, new IncarnationKey(key), before.incarnation(), before.slots());
+        long incarnation = previous.incarnation() + 1 + Long.remainderUnsigned(RANDOM.nextLong(), available);
+        return new LogRecord.Founded(incarnation, new IncarnationKey(key), previous.incarnation(), previous.slots());
     }
 }

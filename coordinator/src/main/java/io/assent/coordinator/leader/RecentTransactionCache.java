@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The event loop writes and any thread may read, without locking, so that a full scan never delays active
  * transactions.
  */
-final class RecentlyEnded {
+final class RecentTransactionCache {
 
     private final int limit;
     private final Map<TransactionId, TransactionTable.Entry> byId = new ConcurrentHashMap<>();
     private final Deque<TransactionTable.Entry> newestFirst = new ConcurrentLinkedDeque<>();
     private int size;
 
-    RecentlyEnded(int limit) {
+    RecentTransactionCache(int limit) {
         this.limit = limit;
     }
 

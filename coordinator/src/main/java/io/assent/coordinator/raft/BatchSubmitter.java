@@ -24,19 +24,19 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each batch is submitted at most once. It is then reported as applied, as rejected, or as having an unknown result.
  */
-final class Submitter implements AutoCloseable {
+final class BatchSubmitter implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Submitter.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BatchSubmitter.class);
     private static final long POLL_MILLIS = 500;
 
     private final String name;
     private final LogEntry.Origin origin;
     private final Engine engine;
-    private final BiConsumer<BatchId, PendingBatch.Verdict> verdicts;
+    private final BiConsumer<BatchId, PendingBatch.Verdict> verdictListener;
     private final int capacity;
     private final BlockingQueue<PendingBatch> queue;
     private final Map<Long, PendingBatch> pending = new ConcurrentHashMap<>();
-    private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong batchNumbers = new AtomicLong();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -49,45 +49,45 @@ final class Submitter implements AutoCloseable {
         boolean isOpen();
     }
 
-    /** Creates a submitter that reports abandoned batches to {@code verdicts}. */
-    Submitter(
+    /** Creates a submitter that reports abandoned batches to {@code verdictListener}. */
+    BatchSubmitter(
             String name,
             LogEntry.Origin origin,
             int capacity,
             Engine engine,
-            BiConsumer<BatchId, PendingBatch.Verdict> verdicts) {
+            BiConsumer<BatchId, PendingBatch.Verdict> verdictListener) {
         this.name = name;
         this.origin = origin;
         this.capacity = capacity;
         this.engine = engine;
-        this.verdicts = verdicts;
+        this.verdictListener = verdictListener;
         this.queue = new ArrayBlockingQueue<>(capacity);
         this.thread =
                 Thread.ofPlatform().name("assent-log-submit-" + name).daemon().unstarted(this::run);
     }
 
-    /** Starts the thread. {@code crashes} is notified if it dies, since nothing would be written after that. */
-    void start(Thread.UncaughtExceptionHandler crashes) {
-        thread.setUncaughtExceptionHandler(crashes);
+    /** Starts the thread. {@code crashHandler} is notified if it dies, since nothing would be written after that. */
+    void start(Thread.UncaughtExceptionHandler crashHandler) {
+        thread.setUncaughtExceptionHandler(crashHandler);
         thread.start();
     }
 
     /** Queues a batch, or rejects it immediately if the submitter is closed or full or the log is not accepting. */
     void append(BatchId id, long term, List<LogRecord> records) {
-        PendingBatch batch = new PendingBatch(numbers.incrementAndGet(), id, term, records, System.nanoTime());
+        PendingBatch batch = new PendingBatch(batchNumbers.incrementAndGet(), id, term, records, System.nanoTime());
         if (closed || pending.size() >= capacity || !engine.isOpen()) {
-            verdicts.accept(id, PendingBatch.Verdict.REFUSED);
+            verdictListener.accept(id, PendingBatch.Verdict.REFUSED);
             return;
         }
         pending.put(batch.number(), batch);
         if (!queue.offer(batch) || closed) {
-            giveUp(batch);
+            abandon(batch);
         }
     }
 
     /** Returns the pending batch with the given number, or null. */
     @Nullable
-    PendingBatch underWay(long number) {
+    PendingBatch findPending(long number) {
         return pending.get(number);
     }
 
@@ -98,17 +98,17 @@ final class Submitter implements AutoCloseable {
 
     /** Settles and returns the batch of an applied entry, or returns null if this process is not waiting for it. */
     @Nullable
-    PendingBatch settle(LogEntry entry) {
+    PendingBatch completeApplied(LogEntry entry) {
         PendingBatch batch = entry.origin().equals(origin) ? pending.remove(entry.batch()) : null;
-        return batch != null && batch.apply() ? batch : null;
+        return batch != null && batch.markApplied() ? batch : null;
     }
 
     /** Abandons the batches that have been pending for longer than the given time. */
-    void giveUpOlderThan(long nanos) {
+    void abandonOlderThan(long nanos) {
         long now = System.nanoTime();
         for (PendingBatch batch : pending.values()) {
-            if (now - batch.since() > nanos) {
-                giveUp(batch);
+            if (now - batch.createdAtNanos() > nanos) {
+                abandon(batch);
             }
         }
     }
@@ -117,14 +117,14 @@ final class Submitter implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        pending.values().forEach(this::giveUp);
+        pending.values().forEach(this::abandon);
     }
 
-    private void giveUp(PendingBatch batch) {
+    private void abandon(PendingBatch batch) {
         pending.remove(batch.number());
-        PendingBatch.Verdict verdict = batch.giveUp();
+        PendingBatch.Verdict verdict = batch.abandon();
         if (verdict != null) {
-            verdicts.accept(batch.id(), verdict);
+            verdictListener.accept(batch.id(), verdict);
         }
     }
 
@@ -132,7 +132,7 @@ final class Submitter implements AutoCloseable {
         try {
             while (!closed) {
                 PendingBatch batch = queue.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
-                if (batch != null && batch.submit()) {
+                if (batch != null && batch.markSubmitted()) {
                     submit(batch);
                 }
             }
@@ -142,14 +142,14 @@ final class Submitter implements AutoCloseable {
     }
 
     private void submit(PendingBatch batch) {
-        var unused = EngineCall.failureOf(() -> engine.submit(batch.number(), entryOf(batch)))
+        var unused = RatisCall.failureOf(() -> engine.submit(batch.number(), encode(batch)))
                 .thenAccept(failure -> failure.ifPresent(cause -> {
                     LOG.debug("A batch was not applied locally: log={} batch={}", name, batch.number(), cause);
-                    giveUp(batch);
+                    abandon(batch);
                 }));
     }
 
-    private byte[] entryOf(PendingBatch batch) throws IOException {
+    private byte[] encode(PendingBatch batch) throws IOException {
         byte[] entry = new LogEntry(origin, batch.number(), batch.term(), batch.records()).toByteArray();
         // A Ratis leader steps down if an entry exceeds its buffer.
         if (entry.length > Log.MAX_ENTRY_BYTES) {

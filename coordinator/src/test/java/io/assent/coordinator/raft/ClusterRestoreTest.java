@@ -31,7 +31,7 @@ import org.springframework.util.FileSystemUtils;
 @Tag("D3")
 @Tag("D4")
 @SystemTest
-class RestorationTest {
+class ClusterRestoreTest {
 
     @TempDir
     private Path directory;

@@ -6,14 +6,14 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The configuration and collaborators that all lanes share.
+ * The configuration and collaborators that all endpoint queues share.
  *
  * @param executor encodes requests, decodes responses and notifies listeners
  * @param timer runs only short tasks, which cancel a request or hand work to the executor
  * @param clock the steady clock, in milliseconds, by which PREPARE deadlines are set
  * @param random the source of retry jitter; must be thread-safe
  */
-record LaneContext(
+record DeliveryContext(
         DeliveryProperties settings,
         ParticipantClient client,
         CircuitBreakers circuits,
@@ -26,6 +26,6 @@ record LaneContext(
     /** Returns the maximum total size in bytes of the messages in one request. */
     long batchBytes() {
         long size = settings.batchSize().toBytes();
-        return Math.max(size / 2, size - BatchCodec.FRAME_BYTES);
+        return Math.max(size / 2, size - BatchCodec.ENVELOPE_BYTES);
     }
 }
