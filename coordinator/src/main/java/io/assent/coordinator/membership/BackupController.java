@@ -68,9 +68,9 @@ final class BackupController {
             HttpServletRequest request) {
         ClusterLayout.Group groupLayout = layout.namedGroup(group);
         Log log = logs.of(groupLayout.id()).orElseThrow(() -> notHosted(groupLayout));
-        if (consistency.equals(LOCAL)) {
+        if (consistency.equalsIgnoreCase(LOCAL)) {
             return createBackup(log, log.appliedIndex(), request);
-        } else if (!consistency.equals(LINEARIZABLE)) {
+        } else if (!consistency.equalsIgnoreCase(LINEARIZABLE)) {
             throw RefusedRequestException.ofField("consistency", "must be " + LINEARIZABLE + " or " + LOCAL);
         }
         IncomingRequest incoming = IncomingRequest.of(request);

@@ -70,6 +70,7 @@ public final class AccessRules {
             rule(GET, "/actuator", OPERATOR, VIEWER),
             rule(null, "/actuator/**", SHARED_SECRET_ONLY), // A heap dump contains every secret.
             rule(null, "/error", SHARED_SECRET_ONLY),
+            publicRoute("/"),
             publicRoute("/console/**"),
             publicRoute("/v3/api-docs/**"),
             publicRoute("/v3/api-docs.yaml"),
