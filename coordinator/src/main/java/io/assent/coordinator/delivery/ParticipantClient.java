@@ -159,8 +159,10 @@ final class ParticipantClient implements AutoCloseable {
     private static String credentialsAdvice(HttpRequest request) {
         return request.headers().firstValue("Authorization").isPresent()
                 ? ": it rejected the secret or the signature. Check its assent.security.secret and its log"
-                : ": it was sent no secret. If it requires assent.security.secret, set that on the coordinators and list"
-                        + " its host in assent.security.participant-secret-hosts. If it verifies signatures, check its log";
+                : ": it was sent no secret. If it requires assent.security.secret, set that on the coordinators and"
+                        + " list"
+                        + " its host in assent.security.participant-secret-hosts. If it verifies signatures, check"
+                        + " its log";
     }
 
     private static DeliveryResult rejected(int status, String advice) {

@@ -109,7 +109,9 @@ final class EventsController {
     private static void rejectIfUnknown(TransactionId id, List<NodeTimeline> timelines) {
         if (timelines.stream().anyMatch(nodeTimeline -> nodeTimeline.status() == Status.EXPIRED)) {
             String detail =
-                    "The transaction is older than the retention period, or began before the cluster was restored from a backup, so its events are unknown. Do not assume an outcome; contact an operator.";
+                    "The transaction is older than the retention period, or began before the cluster was restored"
+                            + " from a backup, so its events are unknown. Do not assume an outcome; contact an"
+                            + " operator.";
             throw new RefusedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }

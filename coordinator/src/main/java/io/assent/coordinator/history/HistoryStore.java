@@ -154,7 +154,8 @@ final class HistoryStore implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         LOG.warn(
-                "The transaction history is unreadable and will be recreated. Transaction processing is not affected. The old file was moved to {}: {}",
+                "The transaction history is unreadable and will be recreated. Transaction processing is not affected."
+                        + " The old file was moved to {}: {}",
                 brokenFile,
                 failure.getMostSpecificCause().getMessage());
     }
@@ -217,7 +218,8 @@ final class HistoryStore implements AutoCloseable {
                     .update();
             if (fileOnDisk().toFile().length() > maxBytes) { // The file size bounds the content size.
                 unused = client.sql(
-                                "DELETE FROM batch WHERE number <= (SELECT MAX(number) FROM (SELECT number, SUM(size) OVER"
+                                "DELETE FROM batch WHERE number <= (SELECT MAX(number) FROM (SELECT number, SUM(size)"
+                                        + " OVER"
                                         + " (ORDER BY number DESC) AS kept FROM batch) WHERE kept > ?)")
                         .param(maxBytes)
                         .update();

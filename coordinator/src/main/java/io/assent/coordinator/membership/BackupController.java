@@ -147,7 +147,8 @@ final class BackupController {
             LOG.error("Failed to create a backup: group={}", group, e);
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
-                    "This node failed to write the snapshot; see its log for the cause. Free space on its disk, or send the request to another node.");
+                    "This node failed to write the snapshot; see its log for the cause. Free space on its disk, or"
+                            + " send the request to another node.");
         }
     }
 }

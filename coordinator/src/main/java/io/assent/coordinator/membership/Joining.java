@@ -44,10 +44,12 @@ public final class Joining {
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(10);
 
     private static final String RETRY_ACTION =
-            "Check GET /v1/cluster on another node. The group needs a leader, which requires a majority of its replicas without this one. Then restart this node to resume joining.";
+            "Check GET /v1/cluster on another node. The group needs a leader, which requires a majority of its"
+                    + " replicas without this one. Then restart this node to resume joining.";
 
     private static final String REJOIN_ACTION =
-            "If a volume is not mounted, mount it. If the data is lost, set assent.cluster.join to the URL of another node and restart this node. It then joins as a new replica.";
+            "If a volume is not mounted, mount it. If the data is lost, set assent.cluster.join to the URL of another"
+                    + " node and restart this node. It then joins as a new replica.";
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -109,8 +111,8 @@ public final class Joining {
      * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void leave() {
-        LOG.info(
-                "This node has no data and is joining its groups as a new replica. Removing its previous replica first");
+        LOG.info("This node has no data and is joining its groups as a new replica. Removing its previous replica"
+                + " first");
         logs.hosted().forEach(log -> changeMembership(log, null));
     }
 

@@ -170,7 +170,10 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                     AcceptorId id = known.getOrDefault(entry.id().replica(), entry.id());
                     if (!id.equals(entry.id())) {
                         LOG.error(
-                                "Replica {} has different acceptor storage ({}) than the group has recorded ({}) and does not count towards a majority. Stop the node, empty its data directory, and start it with assent.cluster.join to add it as a new replica",
+                                "Replica {} has different acceptor storage ({}) than the group has recorded ({}) and"
+                                        + " does not count towards a majority. Stop the node, empty its data"
+                                        + " directory, and start it with assent.cluster.join to add it as a new"
+                                        + " replica",
                                 id.replica(),
                                 entry.id(),
                                 id);
@@ -227,7 +230,8 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         if (list != null) {
             Set<String> listed = replicasOf(list);
             LOG.info(
-                    "Transferring leadership to one of {} if reachable, because only they can run ballots among the acceptors {}",
+                    "Transferring leadership to one of {} if reachable, because only they can run ballots among the"
+                            + " acceptors {}",
                     listed,
                     list);
             leader.log().handOver(listed::contains);

@@ -69,13 +69,15 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
             throw new StartupRefusedException(
                     "The directory " + backups + " contains the backups " + present + ", but the cluster needs "
                             + required + ".",
-                    "Put the backup of each group in that directory, and keep the original value of assent.cluster.groups.");
+                    "Put the backup of each group in that directory, and keep the original value of"
+                            + " assent.cluster.groups.");
         }
         if (topology.hosted().count() != topology.groups().size()) {
             throw new StartupRefusedException(
                     "Node " + topology.self()
                             + " does not host every group, but a single node must restore all groups.",
-                    "Restore on a node that hosts every group. If there is none, set assent.cluster.replicas to the number of nodes on every node.");
+                    "Restore on a node that hosts every group. If there is none, set assent.cluster.replicas to the"
+                            + " number of nodes on every node.");
         }
     }
 
@@ -102,7 +104,8 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
                 snapshots.resolve(
                         SimpleStateMachineStorage.getSnapshotFileName(position.getTerm(), position.getIndex())));
         LOG.info(
-                "Restored from a backup: group={} file={} position={} finishedTransactions={} unfinishedTransactions={}",
+                "Restored from a backup: group={} file={} position={} finishedTransactions={}"
+                        + " unfinishedTransactions={}",
                 group,
                 file,
                 position,

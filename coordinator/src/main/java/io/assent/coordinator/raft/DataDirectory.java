@@ -193,7 +193,8 @@ final class DataDirectory implements AutoCloseable {
             throw new StartupRefusedException(
                     "Group " + group.number() + " was created on the nodes " + stored
                             + ", but the configuration assigns it to " + new TreeSet<>(configured) + ".",
-                    "Start all nodes with the original values of assent.cluster.nodes and replicas. If the cluster was never used, you can instead start them with empty data directories.");
+                    "Start all nodes with the original values of assent.cluster.nodes and replicas. If the cluster"
+                            + " was never used, you can instead start them with empty data directories.");
         }
     }
 

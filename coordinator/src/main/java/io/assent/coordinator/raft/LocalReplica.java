@@ -52,7 +52,8 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "The file " + file + " cannot be read: " + e + ".",
-                    "Check the paths in assent.node.data-dir and assent.raft.marker, including their owner and permissions.",
+                    "Check the paths in assent.node.data-dir and assent.raft.marker, including their owner and"
+                            + " permissions.",
                     e);
         }
     }
@@ -68,7 +69,8 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
                     "Move its contents elsewhere and restart the node.");
         }
         LOG.warn(
-                "Ignoring assent.cluster.restore because {} contains data. Remove the property, or this node will restore the old backup if it loses its data",
+                "Ignoring assent.cluster.restore because {} contains data. Remove the property, or this node will"
+                        + " restore the old backup if it loses its data",
                 topology.dataDir());
     }
 

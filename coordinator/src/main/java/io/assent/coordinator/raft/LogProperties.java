@@ -60,7 +60,8 @@ public record LogProperties(
             isTrue(timeoutMin.toMillis() >= 50, "assent.raft.election.timeout-min must be at least 50ms");
             isTrue(
                     timeoutMax.compareTo(timeoutMin) > 0 && timeoutMax.compareTo(Duration.ofHours(1)) <= 0,
-                    "assent.raft.election.timeout-max must be greater than assent.raft.election.timeout-min and at most 1h");
+                    "assent.raft.election.timeout-max must be greater than assent.raft.election.timeout-min and at"
+                            + " most 1h");
             requireBetween("election.step-down-wait", stepDownWait, "1ms", "1h");
         }
     }

@@ -118,11 +118,11 @@ final class Membership {
             return CompletableFuture.completedFuture(toMembers(members, "the group is not assigned to node " + node));
         }
         if (!ReplicaId.isGeneratedFor(node, replica)) {
-            return CompletableFuture.completedFuture(
-                    toMembers(
-                            members,
-                            replica
-                                    + " was removed from the group and cannot rejoin; the node must join as a new replica with an empty data directory"));
+            return CompletableFuture.completedFuture(toMembers(
+                    members,
+                    replica
+                            + " was removed from the group and cannot rejoin; the node must join as a new"
+                            + " replica with an empty data directory"));
         }
         List<RaftPeer> extended = new ArrayList<>(members);
         extended.add(peer.get().replica(replica));

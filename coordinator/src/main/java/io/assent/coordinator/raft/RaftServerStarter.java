@@ -103,8 +103,10 @@ final class RaftServerStarter {
         if (!loopback && tls == null && !properties.open()) {
             throw new StartupRefusedException(
                     "The replicated log would listen on " + peer.address()
-                            + ", which is not a loopback address, without TLS. Anyone who can reach it could modify the log.",
-                    "Set assent.raft.ssl-bundle, or set assent.raft.open=true if only the cluster's nodes can reach this address.");
+                            + ", which is not a loopback address, without TLS. Anyone who can reach it could modify"
+                            + " the log.",
+                    "Set assent.raft.ssl-bundle, or set assent.raft.open=true if only the cluster's nodes can reach"
+                            + " this address.");
         }
     }
 

@@ -119,7 +119,9 @@ final class AccessFilter extends OncePerRequestFilter {
         PathContainer path = ServletRequestPathUtils.parse(request).pathWithinApplication();
         if (caller == null && !AccessRules.isPublic(request.getMethod(), path)) {
             throw AccessRefusedException.unauthenticated(
-                    "This coordinator requires authentication. Send \"Authorization: Bearer <secret>\" with the coordinators' assent.security.secret or the secret of a client in assent.security.clients.");
+                    "This coordinator requires authentication. Send \"Authorization: Bearer <secret>\" with the"
+                            + " coordinators' assent.security.secret or the secret of a client in"
+                            + " assent.security.clients.");
         }
         if (caller == null) {
             return Caller.ANONYMOUS;

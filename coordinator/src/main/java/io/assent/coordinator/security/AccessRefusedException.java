@@ -48,6 +48,7 @@ public final class AccessRefusedException extends RuntimeException {
                 ProblemType.FORBIDDEN,
                 "The client \"" + caller.description() + "\" is not permitted to act for the participant \""
                         + displayedId
-                        + "\". Add the ID to the client's participants in assent.security.clients on every coordinator.");
+                        + "\". Add the ID to the client's participants in assent.security.clients on every"
+                        + " coordinator.");
     }
 }

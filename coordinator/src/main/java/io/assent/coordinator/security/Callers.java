@@ -73,7 +73,8 @@ public final class Callers {
                 if (seen.stream().anyMatch(token::matches)) {
                     throw new StartupRefusedException(
                             "The client \"" + client.caller().name()
-                                    + "\" in assent.security.clients has the same secret as another client or as assent.security.secret.",
+                                    + "\" in assent.security.clients has the same secret as another client or as"
+                                    + " assent.security.secret.",
                             "Give each client a unique secret, because the secret identifies the client.");
                 }
                 seen.add(token);
@@ -82,8 +83,10 @@ public final class Callers {
         SecurityProperties.Jwt jwt = properties.jwt();
         if (properties.twoPerson() && (shared != null || clients.isEmpty() && jwt == null)) {
             throw new StartupRefusedException(
-                    "assent.security.two-person is true, but callers are not identified individually, so one person could use two names.",
-                    "Identify the operators with assent.security.clients or assent.security.jwt, and remove assent.security.secret.");
+                    "assent.security.two-person is true, but callers are not identified individually, so one person"
+                            + " could use two names.",
+                    "Identify the operators with assent.security.clients or assent.security.jwt, and remove"
+                            + " assent.security.secret.");
         }
         return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt, bundles));
     }

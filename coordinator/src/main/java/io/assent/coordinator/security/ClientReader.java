@@ -31,7 +31,8 @@ final class ClientReader {
             require(
                     client.name() != null && NAME.matcher(name).matches(),
                     property
-                            + ".name is missing or invalid. It must consist of 1 to 64 letters, digits or the characters ._@-.",
+                            + ".name is missing or invalid. It must consist of 1 to 64 letters, digits or the"
+                            + " characters ._@-.",
                     "Set it to the name of the service or person. The name appears in logs and error responses.");
             require(
                     names.add(name),
@@ -64,7 +65,8 @@ final class ClientReader {
         } catch (IllegalArgumentException e) {
             throw new StartupRefusedException(
                     property + ".certificate is \"" + configured + "\", which is not a valid certificate subject.",
-                    "Use the format that \"openssl x509 -noout -subject -nameopt RFC2253\" prints, such as CN=bank-a,O=Bank.");
+                    "Use the format that \"openssl x509 -noout -subject -nameopt RFC2253\" prints, such as"
+                            + " CN=bank-a,O=Bank.");
         }
         require(
                 seenSubjects.add(subject),

@@ -101,9 +101,11 @@ public final class Credentials {
     public void requireForNodes() {
         if (callers.requiresAuthentication() && forNodes().isEmpty()) {
             throw new StartupRefusedException(
-                    "The coordinators of this cluster cannot authenticate to each other because no client in assent.security.clients"
+                    "The coordinators of this cluster cannot authenticate to each other because no client in"
+                            + " assent.security.clients"
                             + " has the role NODE.",
-                    "Add a client with roles=NODE on every node. The nodes authenticate to each other with its secret.");
+                    "Add a client with roles=NODE on every node. The nodes authenticate to each other with its"
+                            + " secret.");
         }
     }
 }

@@ -58,7 +58,8 @@ final class JwtCallers {
         if (issuer == null || audience == null) {
             throw new StartupRefusedException(
                     "assent.security.jwt has no " + (issuer == null ? "issuer-uri." : "audience."),
-                    "Set both issuer-uri and audience. Otherwise tokens issued for other applications would be accepted.");
+                    "Set both issuer-uri and audience. Otherwise tokens issued for other applications would be"
+                            + " accepted.");
         }
         Tls tls = Tls.of("assent.security.jwt.ssl-bundle", properties.sslBundle(), bundles);
         NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, properties, tls))
@@ -108,9 +109,9 @@ final class JwtCallers {
         Object nameValue = claim(jwt.getClaims(), properties.nameClaim());
         String name = nameValue instanceof String text ? text : "";
         if (!NAME.matcher(name).matches()) {
-            throw AccessRefusedException.unauthenticated(
-                    "The claim " + properties.nameClaim()
-                            + " of the JSON Web Token is missing or invalid. It must consist of 1 to 128 visible ASCII characters other than quotation marks.");
+            throw AccessRefusedException.unauthenticated("The claim " + properties.nameClaim()
+                    + " of the JSON Web Token is missing or invalid. It must consist of 1 to 128 visible"
+                    + " ASCII characters other than quotation marks.");
         }
         return Caller.client(name, roles(jwt), toStrings(claim(jwt.getClaims(), properties.participantsClaim())));
     }

@@ -52,7 +52,8 @@ final class ParticipantSecret {
         }
         if (callers.accepts(secret.primary())) {
             LOG.warn(
-                    "No secret is sent to participants, because it also grants access to this coordinator and clients with limited"
+                    "No secret is sent to participants, because it also grants access to this coordinator and clients"
+                            + " with limited"
                             + " roles can name endpoints. Participants that do not verify signatures will reject"
                             + " requests: list their hosts in {}.",
                     HOSTS);

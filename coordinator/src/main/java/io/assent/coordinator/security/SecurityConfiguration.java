@@ -22,7 +22,9 @@ class SecurityConfiguration {
             throw new StartupRefusedException(
                     "The node would listen on " + address(server)
                             + ", which is reachable from other hosts, without authentication.",
-                    "Set assent.security.secret (at least 32 characters) or assent.security.clients, or listen on loopback (leave server.address unset). To let anyone commit and abort transactions, set assent.security.open=true.");
+                    "Set assent.security.secret (at least 32 characters) or assent.security.clients, or listen on"
+                            + " loopback (leave server.address unset). To let anyone commit and abort transactions,"
+                            + " set assent.security.open=true.");
         }
         return callers;
     }
@@ -45,7 +47,8 @@ class SecurityConfiguration {
             }
             throw new StartupRefusedException(
                     "The node would listen on " + address(server)
-                            + ", which is reachable from other hosts, but assent.delivery.allowed-hosts is not set. Any caller could make the node send requests to any host.",
+                            + ", which is reachable from other hosts, but assent.delivery.allowed-hosts is not set."
+                            + " Any caller could make the node send requests to any host.",
                     "Set assent.delivery.allowed-hosts to the names, patterns (*.bank.internal) or address ranges"
                             + " (10.1.0.0/16) of the participants.");
         }

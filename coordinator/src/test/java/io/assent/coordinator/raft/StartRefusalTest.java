@@ -125,7 +125,7 @@ class StartRefusalTest {
 
     @Test
     void aDirectoryThatIsInUseIsLeftAlone() {
-        assertRefused(cluster.create(1, data)).withMessageContaining("Another process uses");
+        assertRefused(cluster.create(1, data)).withMessageContaining("in use by another process");
 
         assertThat(append(cluster.node(1), 0)).isInstanceOf(Recorder.Applied.class);
     }

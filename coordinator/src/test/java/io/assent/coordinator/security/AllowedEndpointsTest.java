@@ -76,7 +76,7 @@ class AllowedEndpointsTest {
                     assertThat(refused.kind()).isEqualTo(AllowedEndpoints.Refusal.NOT_A_URL);
                     assertThat(refused.sentence())
                             .startsWith("names the host bank_a, ")
-                            .contains("a name with dashes");
+                            .contains("a name with hyphens");
                 });
         assertThat(new AllowedEndpoints(List.of("*")).refuses("http://bank-a:8080/x_y"))
                 .isEmpty();

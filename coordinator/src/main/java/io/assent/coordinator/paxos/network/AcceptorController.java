@@ -298,7 +298,8 @@ final class AcceptorController {
             throw RefusedRequestException.of(
                     overloaded ? ProblemType.OVERLOADED : ProblemType.NOT_READY,
                     problem
-                            + ". Retry the same request after the Retry-After delay, or send it to the other acceptors.");
+                            + ". Retry the same request after the Retry-After delay, or send it to the other"
+                            + " acceptors.");
         }
     }
 }

@@ -317,7 +317,8 @@ public final class AcceptorStore implements AutoCloseable {
     private void fail(List<QueuedRequest> batch, Throwable cause) {
         String reason = "The acceptor of group " + settings.group() + " stopped because its records in "
                 + settings.directory() + " cannot be persisted (" + cause
-                + "). Requests without a response may or may not be on disk. Free space on the disk or repair it, then restart the node.";
+                + "). Requests without a response may or may not be on disk. Free space on the disk or repair it,"
+                + " then restart the node.";
         AcceptorFailedException failed = new AcceptorFailedException(reason, cause);
         stopCause = failed;
         LOG.error(reason, cause);

@@ -116,7 +116,9 @@ final class SegmentLog implements AutoCloseable {
         return new StartupRefusedException(
                 "The acceptor's records in " + segment + " are damaged at byte " + offset + ", " + detail
                         + ". This is not an interrupted write, so promises may have been lost.",
-                "Do not change the file. Repair the disk if that is possible without reverting to an earlier state. Otherwise keep the other nodes running, move the remaining files out of the data directory, and start this node with assent.cluster.join to add it as a new replica.");
+                "Do not change the file. Repair the disk if that is possible without reverting to an earlier state."
+                        + " Otherwise keep the other nodes running, move the remaining files out of the data"
+                        + " directory, and start this node with assent.cluster.join to add it as a new replica.");
     }
 
     /** Appends records to the newest segment as one frame and syncs them to disk. */

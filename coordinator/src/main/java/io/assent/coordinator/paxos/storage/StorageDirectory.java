@@ -26,7 +26,8 @@ final class StorageDirectory implements AutoCloseable {
 
     private static final String METADATA_FILE = "acceptor";
     private static final String REJOIN_ACTION =
-            "If a volume is not mounted, mount it. If the data is lost, do not start this replica under its old ID, because its promises are no longer known. "
+            "If a volume is not mounted, mount it. If the data is lost, do not start this replica under its old ID,"
+                    + " because its promises are no longer known. "
                     + StartupRefusedException.JOIN_ANEW;
 
     private final Path root;
@@ -211,7 +212,8 @@ final class StorageDirectory implements AutoCloseable {
     void writeSegmentRange(int newOldest, int newNewest) throws IOException {
         DurableFiles.write(
                 root.resolve(METADATA_FILE),
-                "# Identifies an acceptor's data. Check the node's log before you change or delete anything.\nformat=1\nreplica="
+                "# Identifies an acceptor's data. Check the node's log before you change or delete"
+                        + " anything.\nformat=1\nreplica="
                         + self.replica() + "\ngroup=" + group + "\nincarnation=" + self.incarnationText() + "\noldest="
                         + newOldest + "\nnewest=" + newNewest + "\n");
         oldest = newOldest;

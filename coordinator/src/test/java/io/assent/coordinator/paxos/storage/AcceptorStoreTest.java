@@ -157,7 +157,7 @@ class AcceptorStoreTest {
         try (AcceptorStore store = open(directory)) {
             assertThatExceptionOfType(StartupRefusedException.class)
                     .isThrownBy(() -> open(directory))
-                    .withMessageContaining("Another process");
+                    .withMessageContaining("in use by another process");
             assertThat(ask(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
         }
         open(directory).close();
