@@ -55,7 +55,7 @@ record ServiceSecurity(
      */
     EndpointAccess endpointAccess(CoordinatorKeys keys, boolean peers) {
         boolean signatureRequired = requireSignature || secret != null && clientSecret != null;
-        return new EndpointAccess(secret, keys, signatureRequired, peers ? forPeers() : null);
+        return new EndpointAccess(secret, keys, signatureRequired, forPeers(), peers);
     }
 
     /** Returns which of the acceptors that a PREPARE names may receive this service's secret with its vote. */

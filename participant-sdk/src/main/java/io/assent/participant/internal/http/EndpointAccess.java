@@ -12,13 +12,15 @@ import org.springframework.http.HttpHeaders;
  *
  * @param secret the value of {@code assent.security.secret}, or {@code null}
  * @param signatureRequired whether only a signature identifies a coordinator. Otherwise the secret does too.
- * @param peerSecret authenticates the inquiries of other members of a transaction, or {@code null} to reject them
+ * @param peerSecret authenticates the inquiries of other members of a transaction, or {@code null} without a secret
+ * @param peers whether other members of a transaction may send inquiries
  */
 public record EndpointAccess(
         @Nullable RotatingSecret secret,
         CoordinatorKeys keys,
         boolean signatureRequired,
-        @Nullable PeerSecret peerSecret) {
+        @Nullable PeerSecret peerSecret,
+        boolean peers) {
 
     enum Sender {
         COORDINATOR,
@@ -30,7 +32,7 @@ public record EndpointAccess(
         if (isCoordinator(request)) {
             return Sender.COORDINATOR;
         }
-        boolean peer = peerSecret != null && peerSecret.authenticates(request, keys.endpoints());
+        boolean peer = peers && peerSecret != null && peerSecret.authenticates(request, keys.endpoints());
         return peer ? Sender.PEER : Sender.UNKNOWN;
     }
 

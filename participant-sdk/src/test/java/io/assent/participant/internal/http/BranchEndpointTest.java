@@ -49,7 +49,7 @@ class BranchEndpointTest {
                 new CoordinatorKeys("bank-a", List::of, mock(CoordinatorClient.class), InstantSource.system());
         RotatingSecret shared = secret == null ? null : RotatingSecret.fixed(secret);
         return new EndpointAccess(
-                shared, keys, signatureRequired, peers && shared != null ? new PeerSecret(shared, true) : null);
+                shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared, true), peers);
     }
 
     private static MockHttpServletResponse post(BranchEndpoint endpoint, String body, @Nullable String authorization) {

@@ -155,7 +155,7 @@ class CoordinatorKeysTest {
     @Test
     void boundSignatureReplacesASecretThatTheCoordinatorWithholds() {
         coordinatorsTell(pair, null);
-        EndpointAccess access = new EndpointAccess(RotatingSecret.fixed(SECRET), keys, false, null);
+        EndpointAccess access = new EndpointAccess(RotatingSecret.fixed(SECRET), keys, false, null, false);
 
         assertThat(identify(access, Map.of(Headers.COORDINATOR_SIGNATURE, sign(pair, "bank-a", NOW + 10))))
                 .isEqualTo(EndpointAccess.Sender.UNKNOWN);
@@ -169,7 +169,7 @@ class CoordinatorKeysTest {
     void whatAPeerSendsToOneEndpointIsUselessAtAnother() {
         RotatingSecret secret = RotatingSecret.fixed(SECRET);
         PeerSecret peer = new PeerSecret(secret, false);
-        EndpointAccess access = new EndpointAccess(secret, keys, true, peer);
+        EndpointAccess access = new EndpointAccess(secret, keys, true, peer, true);
 
         assertThat(identify(access, peer.headersFor(OWN))).isEqualTo(EndpointAccess.Sender.PEER);
         assertThat(identify(access, peer.headersFor(SHOP))).isEqualTo(EndpointAccess.Sender.UNKNOWN);
@@ -180,13 +180,13 @@ class CoordinatorKeysTest {
 
     @Test
     void anonymousCallerIsNoPeerWhereSignaturesAreRequired() {
-        assertThat(identify(new EndpointAccess(null, keys, true, null), Map.of()))
+        assertThat(identify(new EndpointAccess(null, keys, true, null, true), Map.of()))
                 .isEqualTo(EndpointAccess.Sender.UNKNOWN);
     }
 
     @Test
     void unguardedEndpointRejectsWebPages() {
-        EndpointAccess access = new EndpointAccess(null, keys, false, null);
+        EndpointAccess access = new EndpointAccess(null, keys, false, null, false);
 
         assertThat(identify(access, Map.of())).isEqualTo(EndpointAccess.Sender.COORDINATOR);
         assertThat(identify(access, Map.of("Origin", "http://rebound.example")))
