@@ -225,7 +225,7 @@ class AcceptorWireTest {
         for (String place : List.of("'transaction'", "'participant'")) {
             JsonNode newer = AcceptorJson.LENIENT.readTree(known.replaceFirst(json(place), json("'new':1," + place)));
             assertThatThrownBy(() -> AcceptorJson.readRequest(AcceptorJson.RELAYS, newer))
-                    .hasMessageContaining("not known");
+                    .hasMessageContaining("unknown field");
         }
     }
 
