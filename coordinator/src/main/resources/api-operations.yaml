@@ -201,6 +201,14 @@ GET /v1/participants:
     Returns the state of each endpoint, its number of pending messages, and the oldest transaction that is awaiting its
     response. Unhealthy endpoints come first. If the nodes disagree, the worst state is reported.
 
+GET /v1/activity:
+  operationId: getActivity
+  tags: [cluster]
+  summary: Get the throughput, latency and abort reasons of the last 15 minutes
+  description: >-
+    Adds up the samples of all nodes. Each node keeps its samples in memory, so the data of a node that is down or has
+    restarted is missing.
+
 GET /v1/cluster:
   operationId: getCluster
   tags: [cluster]

@@ -86,6 +86,7 @@ class ApiDescriptionTest {
                         "sendBatch",
                         "lookUpOutcomes",
                         "getParticipants",
+                        "getActivity",
                         "getCluster",
                         "getSlots",
                         "getKeys",

@@ -153,6 +153,10 @@ class ArchitectureTest {
             "io.assent.coordinator.console..", "it learns what it shows as everybody does, over the API");
 
     @ArchTest
+    static final ArchRule ACTIVITY_READS_METERS = HouseRules.arrow(
+            "io.assent.coordinator.activity..", "it samples meters and adds nothing to the commit path", API, ROUTING);
+
+    @ArchTest
     static final ArchRule OPERATIONS_READ = HouseRules.arrow(
             "io.assent.coordinator.operations..",
             "it sees the runtime's read side; no protocol role depends on being watched",

@@ -26,6 +26,7 @@ import org.springframework.context.annotation.Lazy;
 @ComponentScan({
     "io.assent.coordinator.node",
     "io.assent.coordinator.console",
+    "io.assent.coordinator.activity",
     "io.assent.coordinator.history",
     "io.assent.coordinator.routing",
     "io.assent.coordinator.paxos.network",

@@ -323,7 +323,7 @@ class ForwardingTest {
     @Test
     void namesTheNodesThatDidNotTellWhatTheyKnow() {
         OTHER.stubFor(get(anyUrl()).willReturn(aResponse().withStatus(404)));
-        for (String path : new String[] {"/v1/transactions", "/v1/participants"}) {
+        for (String path : new String[] {"/v1/transactions", "/v1/participants", "/v1/activity"}) {
             Api.Reply reply = send(path, "GET").expect(200);
 
             assertThat(reply.text("/missing/0/node")).isEqualTo("n2");

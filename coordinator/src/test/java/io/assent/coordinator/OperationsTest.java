@@ -134,6 +134,7 @@ class OperationsTest {
                         "/v1/batch",
                         "/v1/outcomes/lookup",
                         "/v1/participants",
+                        "/v1/activity",
                         "/v1/cluster",
                         "/v1/cluster/slots",
                         "/v1/keys",

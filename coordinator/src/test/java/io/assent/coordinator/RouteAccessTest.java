@@ -75,6 +75,7 @@ class RouteAccessTest {
             Map.entry("POST /v1/batch", EVERY_CLIENT), // Of which each item is judged: see below.
             Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),
+            Map.entry("GET /v1/activity", "OPERATOR VIEWER"),
             Map.entry("GET /v1/cluster", EVERY_CLIENT),
             Map.entry("GET /v1/cluster/slots", EVERY_CLIENT),
             Map.entry("GET /v1/keys", OPEN),

@@ -48,6 +48,7 @@ public final class AccessRules {
             rule(GET, "/v1/events", OPERATOR, VIEWER),
             rule(POST, "/v1/transactions/{id}/resolution", OPERATOR),
             rule(GET, "/v1/participants", OPERATOR, VIEWER),
+            rule(GET, "/v1/activity", OPERATOR, VIEWER),
             rule(GET, "/v1/cluster", Role.values()),
             rule(GET, "/v1/cluster/slots", Role.values()),
             publicRoute("/v1/keys"),

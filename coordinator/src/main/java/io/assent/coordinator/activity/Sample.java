@@ -1,0 +1,92 @@
+package io.assent.coordinator.activity;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.distribution.CountAtBucket;
+import io.micrometer.core.instrument.distribution.HistogramSnapshot;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The transaction counts and phase durations of a period. Nodes send samples to each other as JSON.
+ *
+ * @param aborted the number of aborts by the value of the meter's {@code reason} tag
+ */
+record Sample(
+        long committed, Map<String, Long> aborted, Histogram voting, Histogram decision, Histogram acknowledgement) {
+
+    static final Sample EMPTY = new Sample(0, Map.of(), Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY);
+
+    /** The value of the {@code reason} tag if the leader did not know the reason. */
+    static final String NO_REASON = "none";
+
+    private static final String TRANSACTIONS = "assent.transactions";
+    private static final String PHASE = "assent.phase";
+
+    /** Reads this node's totals since it started. */
+    static Sample read(MeterRegistry meters) {
+        long committed = meters.find(TRANSACTIONS).tag("outcome", "committed").counters().stream()
+                .mapToLong(counter -> (long) counter.count())
+                .sum();
+        Map<String, Long> aborted = new HashMap<>();
+        for (Counter counter : meters.find(TRANSACTIONS).tag("outcome", "aborted").counters()) {
+            String reason = Objects.requireNonNullElse(counter.getId().getTag("reason"), NO_REASON);
+            aborted.merge(reason, (long) counter.count(), Long::sum);
+        }
+        return new Sample(
+                committed,
+                aborted,
+                readPhases(meters, "preparing", "delegated"),
+                readPhases(meters, "deciding", "delegating", "recording"),
+                readPhases(meters, "pre_committing", "committing"));
+    }
+
+    private static Histogram readPhases(MeterRegistry meters, String... phases) {
+        Histogram sum = Histogram.EMPTY;
+        for (String phase : phases) {
+            for (Timer timer : meters.find(PHASE).tag("phase", phase).timers()) {
+                sum = sum.plus(toHistogram(timer.takeSnapshot()));
+            }
+        }
+        return sum;
+    }
+
+    /** Converts the cumulative buckets of the Prometheus registry. Without that registry, a timer has no buckets. */
+    private static Histogram toHistogram(HistogramSnapshot snapshot) {
+        Map<Long, Long> counts = new HashMap<>();
+        long counted = 0;
+        long bound = 0;
+        for (CountAtBucket bucket : snapshot.histogramCounts()) {
+            bound = (long) bucket.bucket(TimeUnit.MICROSECONDS);
+            counts.merge(bound, (long) bucket.count() - counted, Long::sum);
+            counted = (long) bucket.count();
+        }
+        // Longer durations count towards the last bucket. A snapshot is not atomic, so its count alone does not prove
+        // that there were any.
+        if (bound > 0 && snapshot.max(TimeUnit.MICROSECONDS) > bound) {
+            counts.merge(bound, Math.max(0, snapshot.count() - counted), Long::sum);
+        }
+        return new Histogram(counts);
+    }
+
+    Sample plus(Sample other) {
+        return new Sample(
+                committed + other.committed,
+                Counts.sum(aborted, other.aborted),
+                voting.plus(other.voting),
+                decision.plus(other.decision),
+                acknowledgement.plus(other.acknowledgement));
+    }
+
+    Sample minus(Sample earlier) {
+        return new Sample(
+                committed - earlier.committed,
+                Counts.increase(earlier.aborted, aborted),
+                voting.minus(earlier.voting),
+                decision.minus(earlier.decision),
+                acknowledgement.minus(earlier.acknowledgement));
+    }
+}
