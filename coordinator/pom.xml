@@ -17,6 +17,7 @@
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
         <!-- Most of the time of these tests is spent waiting for elections, timeouts and retries. -->
         <test.forks>2</test.forks>
+        <uplot.version>1.6.30</uplot.version>
     </properties>
 
     <dependencies>
@@ -69,6 +70,16 @@
         <dependency>
             <groupId>org.springdoc</groupId>
             <artifactId>springdoc-openapi-starter-webmvc-ui</artifactId>
+        </dependency>
+        <!-- The console's chart library, and the locator that finds it without a version in the path. -->
+        <dependency>
+            <groupId>org.webjars.npm</groupId>
+            <artifactId>uplot</artifactId>
+            <version>${uplot.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>org.webjars</groupId>
+            <artifactId>webjars-locator-lite</artifactId>
         </dependency>
         <dependency>
             <groupId>org.apache.ratis</groupId>

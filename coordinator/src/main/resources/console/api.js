@@ -1,78 +1,80 @@
-/** Asks the API of the coordinator that served this page, which asks the others. */
+/** Calls the REST API of the coordinator that served this page. That node queries the others. */
 
-import { hearTime } from "./time.js";
+import { syncClock } from "./time.js";
 
-/** Longer than a coordinator waits for the others and for a leader. */
-const PATIENCE_MILLIS = 10_000;
+/** Longer than a coordinator waits for other nodes or for a leader. */
+const TIMEOUT_MILLIS = 10_000;
 
-/** Known to this tab alone, and forgotten when it is closed or loaded again. */
+/** Kept only in memory, so it is discarded when the tab is closed or reloaded. */
 let secret = null;
 
-/** The name that goes with the secret; null where all have the same one, or none is needed. */
+/** The client name that belongs to the secret; null with the shared secret or without security. */
 export let caller = null;
 
-/** Why there is no answer; the message is a sentence for the operator. */
-export class Failure extends Error {
+/** A failed request. The message is shown to the operator. */
+export class ApiError extends Error {
   constructor(message, status, problem) {
     super(message);
     this.status = status;
     this.problem = problem;
   }
 
-  get wantsSecret() {
+  get isUnauthenticated() {
     return this.status === 401;
   }
 
-  /** Whether the coordinator is well, and the question has no better answer: an id that is unknown, a wrong filter. */
-  get isFinal() {
-    return this.status >= 400 && this.status < 500 && this.status !== 429 && !this.wantsSecret;
+  /** Whether a retry cannot succeed, for example because of an unknown ID or an invalid filter. */
+  get isPermanent() {
+    return this.status >= 400 && this.status < 500 && this.status !== 429 && !this.isUnauthenticated;
   }
 }
 
-export function useSecret(text) {
-  secret = text;
+export function setSecret(value) {
+  secret = value;
 }
 
 /**
- * Asks for a path below /v1/.
+ * Sends a request to a path below /v1/ and returns the parsed response body.
  *
- * @param body what to post; without it, the path is only read
- * @throws Failure when there is no good answer
+ * @param body the body of a POST request; omit it for a GET request
+ * @throws ApiError if the request fails
  */
-export async function ask(path, body) {
+export async function request(path, body) {
   const headers = { Accept: "application/json, application/problem+json" };
   if (secret !== null) {
     headers.Authorization = `Bearer ${secret}`;
   }
-  const request = { headers, cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MILLIS) };
+  const options = { headers, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
   if (body !== undefined) {
     headers["Content-Type"] = "application/json";
-    request.method = "POST";
-    request.body = JSON.stringify(body);
+    options.method = "POST";
+    options.body = JSON.stringify(body);
   }
   let response;
   try {
-    response = await fetch(new URL(`../v1/${path}`, location.href), request);
+    response = await fetch(new URL(`../v1/${path}`, location.href), options);
   } catch (cause) {
-    throw new Failure(cause.name === "TimeoutError" ? "It gives no answer." : "It cannot be reached.", 0, null);
+    const message = cause.name === "TimeoutError" ? "The request timed out." : "The coordinator is unreachable.";
+    throw new ApiError(message, 0, null);
   }
-  hearTime(response.headers.get("Date"));
+  syncClock(response.headers.get("Date"));
   caller = response.headers.get("Assent-Caller");
-  const answer = await response.json().catch(() => null);
-  if (!response.ok || answer === null) {
-    throw new Failure(answer?.detail ?? `Its answer (${response.status}) cannot be read.`, response.status, answer);
+  const json = await response.json().catch(() => null);
+  if (!response.ok || json === null) {
+    const message = json?.detail ?? `The response (status ${response.status}) could not be parsed.`;
+    throw new ApiError(message, response.status, json);
   }
-  return answer;
+  return json;
 }
 
-/** Asks for what a page can do without: where there is no answer, its place is taken by the failure. */
-export async function askFor(path) {
+/** Requests data that a page can be rendered without. Returns { failure } instead of throwing, except on a 401. */
+export async function requestOptional(path) {
   try {
-    return await ask(path);
-  } catch (failure) {
-    if (failure.wantsSecret) {
-      throw failure;
+    return await request(path);
+  } catch (error) {
+    if (error.isUnauthenticated) {
+      throw error;
     }
-    return { failure: failure.message };
+    return { failure: error.message };
   }
 }

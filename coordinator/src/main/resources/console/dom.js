@@ -1,81 +1,91 @@
-/** Makes elements, and brings those on the page to the form of new ones. Text is text here and never HTML. */
+/** Creates elements and updates the page in place. Strings always become text nodes, never HTML. */
 
-/** An element. Attributes and children that are null, undefined or false are left out. */
-export function h(tag, attributes, ...children) {
+/**
+ * Creates an element. Attributes and children that are null, undefined or false are omitted. The "style" attribute
+ * takes an object, because the Content Security Policy allows inline styles only through the CSSOM.
+ */
+export function h(tag, { style, ...attributes }, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
-    if (isThere(value)) {
+    if (isPresent(value)) {
       element.setAttribute(name, value === true ? "" : value);
     }
   }
-  element.append(...children.flat(Infinity).filter(isThere));
+  Object.assign(element.style, style);
+  element.append(...children.flat(Infinity).filter(isPresent));
   return element;
 }
 
-function isThere(value) {
+function isPresent(value) {
   return value !== null && value !== undefined && value !== false;
 }
 
 /**
- * Gives a parent these children, and keeps the elements that it has wherever it can: so focus, selection and what
- * somebody types outlive a refresh. Elements with the attribute "data-key" stand for one thing: they never become
- * another one under somebody's hand.
+ * Replaces the children of a parent, reusing existing elements so that focus, selection and input survive a refresh.
+ * An element with a "data-key" attribute is reused only for the same key, so a button never changes its target.
  */
 export function patch(parent, children) {
-  const wanted = children
+  const nodes = children
     .flat(Infinity)
-    .filter(isThere)
+    .filter(isPresent)
     .map(child => (child instanceof Node ? child : new Text(child)));
-  const keys = new Set(wanted.map(keyOf));
-  for (const old of [...parent.childNodes]) {
-    if (keyOf(old) !== null && !keys.has(keyOf(old))) {
-      old.remove();
+  const keys = new Set(nodes.map(getKey));
+  for (const existing of [...parent.childNodes]) {
+    if (getKey(existing) !== null && !keys.has(getKey(existing))) {
+      existing.remove();
     }
   }
-  const keyed = new Map([...parent.childNodes].map(old => [keyOf(old), old]));
-  let place = parent.firstChild;
-  for (const child of wanted) {
-    const key = keyOf(child);
-    const old = key === null ? place : keyed.get(key);
-    if (!old || keyOf(old) !== key || old.nodeName !== child.nodeName) {
-      parent.insertBefore(child, place);
+  const existingByKey = new Map([...parent.childNodes].map(existing => [getKey(existing), existing]));
+  let cursor = parent.firstChild;
+  for (const node of nodes) {
+    const key = getKey(node);
+    const existing = key === null ? cursor : existingByKey.get(key);
+    if (!existing || getKey(existing) !== key || existing.nodeName !== node.nodeName) {
+      parent.insertBefore(node, cursor);
       continue;
     }
-    if (old === place) {
-      place = place.nextSibling;
+    if (existing === cursor) {
+      cursor = cursor.nextSibling;
     } else {
-      parent.insertBefore(old, place);
+      parent.insertBefore(existing, cursor);
     }
-    update(old, child);
+    update(existing, node);
   }
-  while (place) {
-    const next = place.nextSibling;
-    place.remove();
-    place = next;
+  while (cursor) {
+    const next = cursor.nextSibling;
+    cursor.remove();
+    cursor = next;
   }
 }
 
-function keyOf(node) {
+function getKey(node) {
   return node.dataset?.key ?? null;
 }
 
-function update(old, wanted) {
-  if (old.nodeType === Node.TEXT_NODE) {
-    if (old.data !== wanted.data) {
-      old.data = wanted.data;
+function update(existing, replacement) {
+  if (existing.nodeType === Node.TEXT_NODE) {
+    if (existing.data !== replacement.data) {
+      existing.data = replacement.data;
     }
     return;
   }
-  for (const { name } of [...old.attributes]) {
-    // Whether details are open is the reader's choice.
-    if (!wanted.hasAttribute(name) && name !== "open") {
-      old.removeAttribute(name);
+  for (const { name } of [...existing.attributes]) {
+    // Keep a details element open if the user has opened it.
+    if (!replacement.hasAttribute(name) && name !== "open") {
+      existing.removeAttribute(name);
     }
   }
-  for (const { name, value } of wanted.attributes) {
-    if (old.getAttribute(name) !== value) {
-      old.setAttribute(name, value);
+  for (const { name, value } of replacement.attributes) {
+    if (name === "style") {
+      existing.style.cssText = value;
+    } else if (existing.getAttribute(name) !== value) {
+      existing.setAttribute(name, value);
     }
   }
-  patch(old, [...wanted.childNodes]);
+  // A custom element, such as a chart, manages its own children.
+  if (existing.updateFrom) {
+    existing.updateFrom(replacement);
+  } else {
+    patch(existing, [...replacement.childNodes]);
+  }
 }

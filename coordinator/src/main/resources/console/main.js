@@ -1,156 +1,160 @@
-/** Shows a page, asks again every few seconds, and says when what it shows is old. */
+/** Routes to a page, refreshes it periodically, and warns when its data is stale. */
 
-import { askFor } from "./api.js";
-import * as cluster from "./cluster.js";
+import { requestOptional } from "./api.js";
+import * as clusterPage from "./cluster.js";
 import { h, patch } from "./dom.js";
-import * as overview from "./overview.js";
-import * as participants from "./participants.js";
-import { resolve } from "./resolution.js";
-import { askForSecret } from "./secret.js";
-import { clock, now, span } from "./time.js";
-import * as transaction from "./transaction.js";
-import * as transactions from "./transactions.js";
+import * as overviewPage from "./overview.js";
+import * as participantsPage from "./participants.js";
+import { openResolutionDialog } from "./resolution.js";
+import { openSignInDialog } from "./secret.js";
+import { formatDuration, formatTime, now } from "./time.js";
+import * as transactionPage from "./transaction.js";
+import * as searchPage from "./transactions.js";
 
-const INTERVAL_MILLIS = 5_000;
-const PAGES = new Map(Object.entries({ "": overview, transactions, participants, cluster }));
+const REFRESH_INTERVAL_MILLIS = 5_000;
+const PAGES = new Map([
+  ["transactions", searchPage],
+  ["participants", participantsPage],
+  ["cluster", clusterPage],
+]);
 
 const main = document.getElementById("main");
 const dialog = document.getElementById("dialog");
 const freshness = document.getElementById("freshness");
 const announcement = document.getElementById("announcement");
 
-let route = read();
-/** What was answered last: for this page, of the cluster, and when. */
-let shown = { found: null, coordinators: {}, at: 0 };
-let failure = null;
+let route = parseRoute();
+/** The result of the last successful refresh. */
+let snapshot = { data: null, cluster: {}, loadedAt: 0 };
+/** The error of the last refresh, or null if it succeeded. */
+let error = null;
 let paused = false;
-/** Whoever has closed the question for the secret is not asked again and again. */
-let asked = false;
-let timer = 0;
-/** Counts questions, so that a late answer does not replace a newer one or come up on another page. */
-let turn = 0;
+/** Prevents the sign-in dialog from reopening after the user has dismissed it. */
+let signInPrompted = false;
+let refreshTimer = 0;
+/** Identifies the latest refresh, so that a late response cannot replace a newer one or appear on another page. */
+let latestRefreshId = 0;
 
-function read() {
+function parseRoute() {
   const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const [name, id] = path.split("/");
-  const page = name === "transactions" && id ? transaction : (PAGES.get(name) ?? overview);
+  const page = name === "transactions" && id ? transactionPage : (PAGES.get(name) ?? overviewPage);
   return { page, id, query: new URLSearchParams(query) };
 }
 
 async function refresh() {
-  clearTimeout(timer);
-  turn += 1;
-  const mine = turn;
+  clearTimeout(refreshTimer);
+  latestRefreshId += 1;
+  const refreshId = latestRefreshId;
   try {
-    const [coordinators, found] = await Promise.all([askFor("cluster"), route.page.load(route)]);
-    if (mine !== turn) {
+    const [cluster, data] = await Promise.all([requestOptional("cluster"), route.page.load(route)]);
+    if (refreshId !== latestRefreshId) {
       return;
     }
-    // Who the others are is worth most when it cannot be asked.
-    const known = coordinators.failure ? { ...shown.coordinators, ...coordinators } : coordinators;
-    shown = { found, coordinators: known, at: now() };
-    failure = null;
-    asked = false;
+    // Keep the last known nodes after a failure, so that the page can still link to their consoles.
+    snapshot = { data, cluster: cluster.failure ? { ...snapshot.cluster, ...cluster } : cluster, loadedAt: now() };
+    error = null;
+    signInPrompted = false;
   } catch (caught) {
-    if (mine !== turn) {
+    if (refreshId !== latestRefreshId) {
       return;
     }
-    failure = caught;
-    if (caught.isFinal) {
-      shown = { ...shown, found: null, at: now() };
+    error = caught;
+    if (caught.isPermanent) {
+      snapshot = { ...snapshot, data: null, loadedAt: now() };
     }
   }
-  schedule();
-  draw();
-  if (failure?.wantsSecret && !asked && !dialog.open) {
-    asked = true;
-    askForSecret(dialog);
+  scheduleRefresh();
+  render();
+  if (error?.isUnauthenticated && !signInPrompted && !dialog.open) {
+    signInPrompted = true;
+    openSignInDialog(dialog);
   }
 }
 
-function schedule() {
-  clearTimeout(timer);
-  if (!paused && !document.hidden && !failure?.wantsSecret) {
-    timer = setTimeout(refresh, INTERVAL_MILLIS);
+function scheduleRefresh() {
+  clearTimeout(refreshTimer);
+  if (!paused && !document.hidden && !error?.isUnauthenticated) {
+    refreshTimer = setTimeout(refresh, REFRESH_INTERVAL_MILLIS);
   }
 }
 
-function draw() {
-  const { found, coordinators } = shown;
-  patch(freshness, [age()]);
-  if (found !== null) {
-    const headline = route.page.headline(found, coordinators);
-    document.title = `${failure ? "No answer" : headline} · Assent`;
-    patch(main, route.page.render(found, coordinators, route, failure === null ? 0 : shown.at));
-    announce(failure ? `The data are old. ${failure.message}` : headline);
-  } else if (failure?.wantsSecret) {
-    patch(main, [h("h1", { tabindex: -1 }, "The secret is missing")]);
-  } else if (failure !== null) {
-    const errors = failure.problem?.errors ?? [];
+function render() {
+  const { data, cluster, loadedAt } = snapshot;
+  patch(freshness, [renderFreshness()]);
+  if (data !== null) {
+    const title = route.page.getTitle(data, cluster);
+    document.title = `${error ? "No response" : title} · Assent`;
+    patch(main, route.page.render(data, cluster, route, error === null ? 0 : loadedAt));
+    announce(error ? `The data is stale. ${error.message}` : title);
+  } else if (error?.isUnauthenticated) {
+    patch(main, [h("h1", { tabindex: -1 }, "Sign-in required")]);
+  } else if (error !== null) {
+    const fieldErrors = error.problem?.errors ?? [];
     patch(main, [
-      h("h1", { tabindex: -1 }, "Nothing to show"),
-      h("p", { class: "note bad" }, failure.message),
-      errors.map(({ field, message }) => h("p", {}, `${field} ${message}`)),
+      h("h1", { tabindex: -1 }, "This page could not be loaded"),
+      h("p", { class: "notice bad" }, error.message),
+      fieldErrors.map(({ field, message }) => h("p", {}, `${field} ${message}`)),
     ]);
-    announce(failure.message);
+    announce(error.message);
   } else {
     patch(main, []);
   }
 }
 
-/** Only what is new is said: a screen reader repeats whatever is written here. */
+/** Updates the live region only when the text changes, because a screen reader announces every update. */
 function announce(text) {
   if (announcement.textContent !== text) {
     announcement.textContent = text;
   }
 }
 
-/** How old the page is, and who can tell something newer. */
-function age() {
-  const { at, coordinators } = shown;
-  const button = (action, words) => h("button", { type: "button", "data-action": action, "data-key": action }, words);
-  if (failure?.wantsSecret) {
-    return h("p", {}, "This cluster asks for its secret. ", button("secret", "Enter it"));
+/** Renders the age of the data and, if this node does not respond, links to the other nodes. */
+function renderFreshness() {
+  const { loadedAt, cluster } = snapshot;
+  const button = (action, text) => h("button", { type: "button", "data-action": action, "data-key": action }, text);
+  if (error?.isUnauthenticated) {
+    return h("p", {}, "This cluster requires authentication. ", button("signIn", "Sign in"));
   }
-  if (failure !== null && !failure.isFinal) {
-    const others = (coordinators.nodes ?? []).filter(({ url }) => !url.startsWith(location.origin));
+  if (error !== null && !error.isPermanent) {
+    const links = (cluster.nodes ?? [])
+      .filter(({ url }) => !url.startsWith(location.origin))
+      .map(node => [clusterPage.renderConsoleLink(node, node.id), " "]);
     return h(
       "p",
-      { class: "note bad" },
-      `${location.host}: ${failure.message} `,
-      at !== 0 && h("strong", {}, `What you see is ${span(now() - at)} old. `),
-      others.length > 0 && ["Other coordinators: ", others.map(node => [cluster.consoleOf(node, node.id), " "])],
-      button("refresh", "Try now"),
+      { class: "notice bad" },
+      `${location.host}: ${error.message} `,
+      loadedAt !== 0 && h("strong", {}, `Last updated ${formatDuration(now() - loadedAt)} ago. `),
+      links.length > 0 && ["Other coordinators: ", links],
+      button("refresh", "Retry now"),
     );
   }
-  if (at === 0) {
-    return h("p", {}, "Asking the coordinator…");
+  if (loadedAt === 0) {
+    return h("p", {}, "Loading…");
   }
-  const asOf = `As of ${clock(at)}`;
+  const updated = `Updated at ${formatTime(loadedAt)}.`;
   return paused
-    ? h("p", {}, `${asOf}, not refreshed. `, button("resume", "Go on refreshing"))
-    : h("p", {}, `${asOf}, refreshed every ${INTERVAL_MILLIS / 1000} s. `, button("pause", "Pause"));
+    ? h("p", {}, `${updated} Refresh is paused. `, button("resume", "Resume"))
+    : h("p", {}, `${updated} Refreshes every ${REFRESH_INTERVAL_MILLIS / 1000}\u00a0s. `, button("pause", "Pause"));
 }
 
+/** The click handlers of buttons, by their "data-action" attribute. */
 const ACTIONS = {
   refresh,
   pause() {
     paused = true;
-    schedule();
-    draw();
+    scheduleRefresh();
+    render();
   },
   resume() {
     paused = false;
     void refresh();
   },
-  secret: () => askForSecret(dialog),
+  signIn: () => openSignInDialog(dialog),
   close: () => dialog.close(),
   resolve({ dataset }) {
-    resolve(
-      dialog,
-      shown.found.transactions.find(({ id }) => id === dataset.transaction),
-      dataset.branch,
-    );
+    const transaction = snapshot.data.transactions.find(({ id }) => id === dataset.transaction);
+    openResolutionDialog(dialog, transaction, dataset.branch);
   },
 };
 
@@ -167,33 +171,33 @@ document.addEventListener("click", event => {
 document.addEventListener("submit", event => {
   event.preventDefault();
   if (event.target.dataset.action === "search") {
-    location.hash = transactions.target(event.target);
+    location.hash = searchPage.buildSearchUrl(event.target);
   }
 });
 
 dialog.addEventListener("close", () => {
   dialog.replaceChildren();
-  // The button that opened it may be gone.
-  void refresh().then(() => document.activeElement === document.body && focusPage());
+  // The refresh may remove the button that opened the dialog, which loses the focus.
+  void refresh().then(() => document.activeElement === document.body && focusHeading());
 });
 
-/** The next key begins at what is new, and a screen reader reads it. */
-function focusPage() {
+/** Moves the focus to the new content, for keyboard and screen reader users. */
+function focusHeading() {
   (main.querySelector("h1") ?? main).focus();
 }
 
 window.addEventListener("hashchange", () => {
-  route = read();
-  shown = { ...shown, found: null, at: 0 };
-  failure = null;
-  markPlace();
-  draw();
-  void refresh().then(focusPage);
+  route = parseRoute();
+  snapshot = { ...snapshot, data: null, loadedAt: 0 };
+  error = null;
+  highlightCurrentLink();
+  render();
+  void refresh().then(focusHeading);
 });
 
-document.addEventListener("visibilitychange", () => (document.hidden ? schedule() : paused || refresh()));
+document.addEventListener("visibilitychange", () => (document.hidden ? scheduleRefresh() : paused || refresh()));
 
-function markPlace() {
+function highlightCurrentLink() {
   const [, name = ""] = location.hash.split(/[/?]/);
   for (const link of document.querySelectorAll("nav a")) {
     if (link.getAttribute("href") === `#/${name}`) {
@@ -204,6 +208,6 @@ function markPlace() {
   }
 }
 
-markPlace();
-draw();
+highlightCurrentLink();
+render();
 void refresh();

@@ -1,170 +1,183 @@
-/** The first page: is all well, and if not, what is wrong, since when, because of whom, and what to do. */
+/** The overview page: cluster health, transactions that need attention, and recent activity. */
 
-import { ask, askFor } from "./api.js";
+import { renderActivity } from "./activity.js";
+import { request, requestOptional } from "./api.js";
+import { formatAttention, formatCount, renderBadge, renderCauseAndRemedy, renderMissingData } from "./components.js";
 import { h } from "./dom.js";
-import { causeAndRemedy, count, line, missing, state, titleOf } from "./parts.js";
-import { span, now, when } from "./time.js";
+import { formatDuration, now, renderInstant } from "./time.js";
+import { renderTransactionTable } from "./transaction-table.js";
 
-const MOST = 500;
-const SHOWN = 3;
-const WELL = "All is well";
+const SEARCH_LIMIT = 500;
+const ROWS_PER_CAUSE = 3;
+const HEALTHY = "The cluster is healthy";
 
 export async function load() {
-  const [found, participants] = await Promise.all([search("ANY"), askFor("participants")]);
-  const known = new Set(found.transactions.map(({ id }) => id));
-  // The newest come first: many that wait for a dead participant must not hide the few that nobody but a person ends.
-  for (const code of found.next ? ["HEURISTIC", "FORGOTTEN_BY_PARTICIPANT"] : []) {
+  const [result, participants, activity] = await Promise.all([
+    search("ANY"),
+    requestOptional("participants"),
+    requestOptional("activity"),
+  ]);
+  const loadedIds = new Set(result.transactions.map(({ id }) => id));
+  // Results are newest first. Many that wait for a failed participant must not hide the few that need an operator.
+  for (const code of result.next ? ["HEURISTIC", "FORGOTTEN_BY_PARTICIPANT"] : []) {
     const { transactions } = await search(code);
-    found.transactions.push(...transactions.filter(({ id }) => !known.has(id)));
+    result.transactions.push(...transactions.filter(({ id }) => !loadedIds.has(id)));
   }
-  return { ...found, participants };
+  return { ...result, participants, activity };
 }
 
 function search(attention) {
-  return ask(`transactions?attention=${attention}&limit=${MOST}`);
+  return request(`transactions?attention=${attention}&limit=${SEARCH_LIMIT}`);
 }
 
-/** One dead participant can hold up a thousand transactions: what has one cause is shown once, oldest first. */
-function causesOf({ transactions, next, participants }) {
+/** Groups transactions by cause, oldest first, because one failed participant can block thousands of them. */
+function groupByCause({ transactions, next, participants }) {
   const causes = new Map();
-  for (const transaction of [...transactions].sort((a, b) => begin(a) - begin(b))) {
+  for (const transaction of [...transactions].sort((a, b) => getWaitStart(a) - getWaitStart(b))) {
     const { code, branch } = transaction.attention;
     const key = `${code} ${branch ?? ""}`;
     causes.set(key, [...(causes.get(key) ?? []), transaction]);
   }
   return [...causes]
-    .map(([key, all]) => {
-      const { attention } = all[0];
-      return { key, all, attention, since: sinceWhen(attention, next, participants) };
+    .map(([key, affected]) => {
+      const { attention } = affected[0];
+      return { key, affected, attention, since: findCauseStart(attention, next, participants) };
     })
-    .sort((a, b) => millis(a.since) - millis(b.since));
+    .sort((a, b) => toMillis(a.since) - toMillis(b.since));
 }
 
-function begin({ attention, createdAt }) {
-  return millis(attention.since ?? createdAt);
+function getWaitStart({ attention, createdAt }) {
+  return toMillis(attention.since ?? createdAt);
 }
 
-function millis(instant) {
+function toMillis(instant) {
   return Date.parse(instant) || 0;
 }
 
-/** Where there are more than were asked for, the participant's own line knows the oldest. */
-function sinceWhen({ branch, since }, next, { participants = [] }) {
-  const owed = next && participants.map(({ oldest }) => oldest).find(oldest => oldest?.branch === branch);
-  return owed?.since && millis(owed.since) < millis(since) ? owed.since : since;
+/** Returns when a cause began. If the search was truncated, the participant's status may name an older transaction. */
+function findCauseStart({ branch, since }, truncated, { participants = [] }) {
+  const oldest = truncated && participants.map(endpoint => endpoint.oldest).find(wait => wait?.branch === branch);
+  return oldest?.since && toMillis(oldest.since) < toMillis(since) ? oldest.since : since;
 }
 
-/** @param oldSince when this was true, where nothing newer is known; 0 otherwise */
-export function render(found, cluster, route, oldSince) {
-  const causes = causesOf(found);
+/** @param staleSince the time at which the data was loaded if a later refresh has failed, otherwise 0 */
+export function render(data, cluster, route, staleSince) {
+  const causes = groupByCause(data);
   return [
-    verdict(found, causes, cluster, oldSince),
-    missing(found),
-    h("div", { class: "tiles" }, coordinators(cluster), participantsTile(found.participants)),
-    causes.map(cause => card(cause, found.next)),
+    h(
+      "div",
+      { class: "status-row" },
+      renderSummary(data, causes, cluster, staleSince),
+      renderCoordinators(cluster),
+      renderParticipants(data.participants),
+    ),
+    renderMissingData(data),
+    causes.map(cause => renderCause(cause, data.next)),
+    renderActivity(data.activity),
   ];
 }
 
-/** What the page says in one line; also the title of the tab. */
-export function headline(found, cluster) {
-  const number = found.transactions.length;
-  if (number > 0) {
-    return found.next
-      ? `More than ${number} transactions need attention`
-      : `${count(number, "transaction")} ${number === 1 ? "needs" : "need"} attention`;
+/** Returns a one-line summary, which is also the title of the browser tab. */
+export function getTitle(data, cluster) {
+  const count = data.transactions.length;
+  if (count > 0) {
+    return data.next
+      ? `More than ${count} transactions need attention`
+      : `${formatCount(count, "transaction")} ${count === 1 ? "needs" : "need"} attention`;
   }
-  if (found.missing.length > 0 || cluster.failure || found.participants.failure) {
-    return "No trouble found, but this may be incomplete";
+  if (data.missing.length > 0 || cluster.failure || data.participants.failure) {
+    return "No problems found, but the data may be incomplete";
   }
-  const troubled = [
-    ...cluster.nodes.filter(node => node.state !== "UP").map(({ id }) => id),
+  const unhealthy = [
+    ...cluster.nodes.filter(({ state }) => state !== "UP").map(({ id }) => id),
     ...cluster.groups.filter(({ leader }) => !leader).map(({ id }) => `group ${id}`),
-    ...inTrouble(found.participants).map(nameOf),
+    ...findUnhealthyEndpoints(data.participants).map(formatEndpoint),
   ];
-  return troubled.length > 0 ? `No transaction is stuck, but look at ${troubled.join(", ")}` : WELL;
+  return unhealthy.length > 0 ? `No transactions are stuck, but check ${unhealthy.join(", ")}` : HEALTHY;
 }
 
-function inTrouble({ participants = [] }) {
-  return participants.filter(({ state: word }) => word === "DOWN" || word === "SLOW");
+function findUnhealthyEndpoints({ participants = [] }) {
+  return participants.filter(({ state }) => state === "DOWN" || state === "SLOW");
 }
 
-function nameOf({ participants, endpoint }) {
+function formatEndpoint({ participants, endpoint }) {
   return participants.join(", ") || endpoint;
 }
 
-function verdict(found, causes, cluster, oldSince) {
-  const words = headline(found, cluster);
-  const well = words === WELL;
+function renderSummary(data, causes, cluster, staleSince) {
+  const title = getTitle(data, cluster);
+  const isHealthy = title === HEALTHY;
   const since = causes[0]?.since;
-  if (oldSince !== 0) {
+  if (staleSince !== 0) {
     return h(
       "div",
-      { class: "verdict warn" },
-      h("h1", { tabindex: -1 }, "How it is now is not known"),
-      h("p", {}, `${span(now() - oldSince)} ago: ${words}.`),
+      { class: "summary warn" },
+      h("h1", { tabindex: -1 }, "The current status is unknown"),
+      h("p", {}, `${formatDuration(now() - staleSince)} ago: ${title}.`),
     );
   }
   return h(
     "div",
-    { class: `verdict ${well ? "good" : causes.length > 0 ? "bad" : "warn"}` },
-    h("h1", { tabindex: -1 }, words),
-    since && h("p", {}, `The oldest has waited for ${span(now() - Date.parse(since))}.`),
-    well && h("p", {}, "No transaction waits for anybody longer than it should."),
+    { class: `summary ${isHealthy ? "good" : causes.length > 0 ? "bad" : "warn"}` },
+    h("h1", { tabindex: -1 }, title),
+    since && h("p", {}, `The longest wait is ${formatDuration(now() - Date.parse(since))}.`),
+    isHealthy && h("p", {}, "No transactions need attention."),
   );
 }
 
-function card({ key, all, attention, since }, next) {
+function renderCause({ key, affected, attention, since }, truncated) {
   const { code, branch } = attention;
   const query = new URLSearchParams(branch ? { attention: code, participant: branch } : { attention: code });
   return h(
     "section",
-    { class: "card bad", "data-key": key, "aria-label": titleOf(attention) },
-    h("h2", {}, titleOf(attention)),
+    { class: "card bad", "data-key": key, "aria-label": formatAttention(attention) },
     h(
-      "p",
-      { class: "since" },
-      when(since, "for"),
-      ` · ${next ? "at least " : ""}${count(all.length, "transaction")} · `,
-      h("code", {}, code),
+      "div",
+      { class: "heading" },
+      h("h2", {}, formatAttention(attention)),
+      h(
+        "p",
+        { class: "secondary" },
+        renderInstant(since, "for"),
+        ` · ${truncated ? "at least " : ""}${formatCount(affected.length, "transaction")} · `,
+        h("code", {}, code),
+      ),
     ),
-    causeAndRemedy(attention),
-    h(
-      "ul",
-      { class: "lines" },
-      all.slice(0, SHOWN).map(transaction => line(transaction, when(transaction.attention.since, "for"))),
-    ),
-    all.length > SHOWN && h("p", {}, h("a", { href: `#/transactions?${query}` }, `All ${all.length} of them`)),
+    renderCauseAndRemedy(attention),
+    renderTransactionTable(affected.slice(0, ROWS_PER_CAUSE), false),
+    affected.length > ROWS_PER_CAUSE &&
+      h("p", {}, h("a", { href: `#/transactions?${query}` }, `Show all ${affected.length}`)),
   );
 }
 
-function coordinators(cluster) {
+function renderCoordinators(cluster) {
   const { nodes = [], groups = [], failure } = cluster;
   return h(
     "section",
     { class: "card", "data-key": "coordinators" },
     h("h2", {}, h("a", { href: "#/cluster" }, "Coordinators")),
     failure
-      ? missing(cluster)
+      ? renderMissingData(cluster)
       : h(
-          "p",
-          {},
-          nodes.map(node => [`${node.id} `, state(node.state), " "]),
+          "ul",
+          { class: "inline" },
+          nodes.map(({ id, state }) => h("li", {}, `${id} `, renderBadge(state))),
         ),
-    groups.filter(({ leader }) => !leader).map(({ id }) => h("p", {}, state(`group ${id} has no leader`, "bad"))),
+    groups.filter(({ leader }) => !leader).map(({ id }) => h("p", {}, renderBadge(`group ${id} has no leader`, "bad"))),
   );
 }
 
-function participantsTile(known) {
-  const troubled = inTrouble(known);
+function renderParticipants(participants) {
+  const unhealthy = findUnhealthyEndpoints(participants);
   return h(
     "section",
     { class: "card", "data-key": "participants" },
     h("h2", {}, h("a", { href: "#/participants" }, "Participants")),
-    known.failure
-      ? missing(known)
-      : troubled.map(endpoint =>
-          h("p", { "data-key": endpoint.endpoint }, `${nameOf(endpoint)} `, state(endpoint.state)),
+    participants.failure
+      ? renderMissingData(participants)
+      : unhealthy.map(endpoint =>
+          h("p", { "data-key": endpoint.endpoint }, `${formatEndpoint(endpoint)} `, renderBadge(endpoint.state)),
         ),
-    !known.failure && troubled.length === 0 && h("p", {}, "None is known to be in trouble."),
+    !participants.failure && unhealthy.length === 0 && h("p", {}, "No known problems."),
   );
 }

@@ -1,37 +1,37 @@
-/** The endpoints of participants, those in trouble first. */
+/** The participants page: the status of each endpoint, unhealthy ones first. */
 
-import { ask } from "./api.js";
-import { count, facts, missing, state } from "./parts.js";
+import { request } from "./api.js";
+import { formatCount, renderBadge, renderMissingData, renderProperties } from "./components.js";
 import { h } from "./dom.js";
-import { when } from "./time.js";
+import { renderInstant } from "./time.js";
 
 export async function load() {
-  return ask("participants");
+  return request("participants");
 }
 
-export function headline() {
+export function getTitle() {
   return "Participants";
 }
 
-export function render(found) {
+export function render(data) {
   return [
-    h("h1", { tabindex: -1 }, headline()),
-    missing(found),
-    found.participants.length === 0 && h("p", {}, "The coordinators have called none lately."),
-    found.participants.map(card),
+    h("h1", { tabindex: -1 }, getTitle()),
+    renderMissingData(data),
+    data.participants.length === 0 && h("p", {}, "The coordinators have not contacted any participants recently."),
+    data.participants.map(renderEndpoint),
   ];
 }
 
-function card({ endpoint, participants, state: word, waiting, lastError, breaker, node, oldest }) {
+function renderEndpoint({ endpoint, participants, state, waiting, lastError, breaker, node, oldest }) {
   return h(
     "section",
     { class: "card", "data-key": endpoint },
-    h("h2", {}, participants.join(", ") || "No open transaction", " ", state(word)),
-    facts([
+    h("h2", {}, participants.join(", ") || "No open transactions", " ", renderBadge(state)),
+    renderProperties([
       ["Endpoint", endpoint],
       ["Last error", lastError],
       [
-        "Owes an answer",
+        "Longest wait",
         oldest && [
           h(
             "a",
@@ -39,16 +39,19 @@ function card({ endpoint, participants, state: word, waiting, lastError, breaker
             `${oldest.branch} in …${oldest.transaction.slice(-8)}`,
           ),
           " ",
-          when(oldest.since, "for"),
+          renderInstant(oldest.since, "for"),
         ],
       ],
-      ["Waiting", count(waiting, "message")],
+      ["Pending", formatCount(waiting, "message")],
       [
-        "Breaker",
+        "Circuit breaker",
         breaker &&
-          breaker !== "CLOSED" && [state(breaker), " nothing is sent while it is open; it is tried again by itself"],
+          breaker !== "CLOSED" && [
+            renderBadge(breaker),
+            " No messages are sent while the breaker is open. Delivery is retried automatically.",
+          ],
       ],
-      ["Seen by", node],
+      ["Reported by", node],
     ]),
   );
 }

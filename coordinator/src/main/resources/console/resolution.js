@@ -1,43 +1,43 @@
-/** Resolving a branch: what it means, who says so, and what came of it. */
+/** The dialog in which an operator resolves a branch. */
 
-import { ask, caller } from "./api.js";
+import { caller, request } from "./api.js";
 import { h, patch } from "./dom.js";
 
-/** Those of which the API says that only an operator may be able to end them. */
-const RESOLVABLE = new Set(["HEURISTIC", "FORGOTTEN_BY_PARTICIPANT", "WAITS_FOR_ACK"]);
+/** The attention codes of transactions that may never finish without an operator. */
+const RESOLVABLE_CODES = new Set(["HEURISTIC", "FORGOTTEN_BY_PARTICIPANT", "WAITS_FOR_ACK"]);
 
-/** Whoever has resolved one branch seldom has another name for the next. */
-let lastBy = "";
+/** Prefills the name field of the next resolution. */
+let lastOperatorName = "";
 
-export function canBeResolved(transaction) {
-  return RESOLVABLE.has(transaction.attention?.code) && unsettled(transaction).length > 0;
+export function isResolvable(transaction) {
+  return RESOLVABLE_CODES.has(transaction.attention?.code) && findUnresolvedBranches(transaction).length > 0;
 }
 
-/** Participants that ended their branch by themselves, or have not confirmed the commit. */
-function unsettled({ outcome, branches, heuristics }) {
-  const byThemselves = heuristics.filter(({ resolved }) => !resolved).map(({ branch }) => branch);
-  const owing = branches
+/** Returns the participants that have an unresolved heuristic outcome or have not acknowledged the commit. */
+function findUnresolvedBranches({ outcome, branches, heuristics }) {
+  const heuristic = heuristics.filter(({ resolved }) => !resolved).map(({ branch }) => branch);
+  const unacknowledged = branches
     .filter(({ state }) => outcome === "COMMITTED" && (state === "PREPARED" || state === "PRE_COMMITTED"))
     .map(({ participant }) => participant);
-  return [...new Set([...byThemselves, ...owing])];
+  return [...new Set([...heuristic, ...unacknowledged])];
 }
 
-/** Opens the dialog that resolves a branch of a transaction. */
-export function resolve(dialog, transaction, branch) {
-  dialog.replaceChildren(form(transaction, branch));
-  const fields = dialog.querySelector("form");
-  const explain = () => patch(dialog.querySelector("#consequences"), consequences(transaction, new FormData(fields)));
-  fields.addEventListener("input", explain);
-  fields.addEventListener("submit", event => {
+export function openResolutionDialog(dialog, transaction, branch) {
+  dialog.replaceChildren(renderForm(transaction, branch));
+  const form = dialog.querySelector("form");
+  const showConsequences = () =>
+    patch(dialog.querySelector("#consequences"), renderConsequences(transaction, new FormData(form)));
+  form.addEventListener("input", showConsequences);
+  form.addEventListener("submit", event => {
     event.preventDefault();
-    void send(dialog, transaction, fields);
+    void submit(dialog, transaction, form);
   });
-  explain();
+  showConsequences();
   dialog.showModal();
 }
 
-function form(transaction, branch) {
-  const options = unsettled(transaction).map(name => h("option", { selected: name === branch }, name));
+function renderForm(transaction, branch) {
+  const options = findUnresolvedBranches(transaction).map(name => h("option", { selected: name === branch }, name));
   return h(
     "form",
     {},
@@ -47,84 +47,88 @@ function form(transaction, branch) {
     h(
       "fieldset",
       {},
-      h("legend", {}, "What are its data now?"),
-      outcome("COMMITTED", "the work of this transaction is in them"),
-      outcome("ABORTED", "the work is not in them"),
+      h("legend", {}, "Current state of the participant's data"),
+      renderOutcomeOption("COMMITTED", "it contains the changes of this transaction"),
+      renderOutcomeOption("ABORTED", "it does not contain the changes"),
     ),
-    h("div", { id: "consequences", class: "note warn", "aria-live": "polite" }),
+    h("div", { id: "consequences", class: "notice warn", "aria-live": "polite" }),
     caller === null
-      ? h("label", {}, "Your name", h("input", { name: "by", required: true, maxlength: 64, value: lastBy }))
-      : h("p", {}, "It will stand in the log under your name, ", h("strong", {}, caller), "."),
+      ? h("label", {}, "Your name", h("input", { name: "by", required: true, maxlength: 64, value: lastOperatorName }))
+      : h("p", {}, "The audit log will record this resolution under your name, ", h("strong", {}, caller), "."),
     h(
       "label",
       {},
-      "Reason, for whoever reads the log later",
+      "Reason (recorded in the audit log)",
       h("textarea", { name: "reason", required: true, maxlength: 1024, rows: 2 }),
     ),
-    h("div", { id: "refusal", role: "alert" }),
+    h("div", { id: "dialog-error", role: "alert" }),
     h(
       "div",
       { class: "buttons" },
-      h("button", { class: "main" }, "Resolve this branch"),
+      h("button", { class: "primary" }, "Resolve this branch"),
       h("button", { type: "button", "data-action": "close" }, "Cancel"),
     ),
   );
 }
 
-function outcome(value, meaning) {
+function renderOutcomeOption(value, description) {
   return h(
     "label",
     { class: "choice" },
     h("input", { type: "radio", name: "outcome", value, required: true }),
-    h("span", {}, h("strong", {}, value), `: ${meaning}`),
+    h("span", {}, h("strong", {}, value), `: ${description}`),
   );
 }
 
-/** What will happen, in words. */
-function consequences({ outcome: stands, heuristics }, chosen) {
-  const branch = chosen.get("branch");
-  const told = chosen.get("outcome");
-  const byItself = heuristics.some(report => report.branch === branch);
+function renderConsequences({ outcome, heuristics }, formData) {
+  const branch = formData.get("branch");
+  const selectedOutcome = formData.get("outcome");
+  const isHeuristic = heuristics.some(report => report.branch === branch);
   return [
-    h("p", {}, `The transaction is ${stands} and stays so. This changes no data: correct those of ${branch} before.`),
-    !byItself &&
+    h(
+      "p",
+      {},
+      `The transaction remains ${outcome}. Resolving changes no data, so correct the data of ${branch} first.`,
+    ),
+    !isHeuristic &&
       h(
         "p",
         {},
-        `Only if ${branch} is gone for good. Should it come back, it commits what it has prepared a second time,` +
-          " unless that was ended in its database before.",
+        `Continue only if ${branch} is permanently lost. If it returns, it commits its prepared changes a second` +
+          " time, unless you have already ended the prepared branch in its database.",
       ),
-    told &&
-      told !== stands &&
-      h("p", {}, `With ${told}, ${branch} stays in contradiction to the transaction. Is that what you want?`),
+    selectedOutcome &&
+      selectedOutcome !== outcome &&
+      h("p", {}, `With ${selectedOutcome}, ${branch} remains inconsistent with the outcome of the transaction.`),
   ];
 }
 
-async function send(dialog, transaction, fields) {
-  const button = fields.querySelector("button.main");
-  const told = Object.fromEntries(new FormData(fields));
-  lastBy = told.by ?? lastBy;
+async function submit(dialog, transaction, form) {
+  const button = form.querySelector("button.primary");
+  const resolution = Object.fromEntries(new FormData(form));
+  lastOperatorName = resolution.by ?? lastOperatorName;
   button.disabled = true;
   try {
-    const answer = await ask(`transactions/${transaction.id}/resolution`, told);
-    dialog.replaceChildren(answer.confirmBefore ? halfDone(told, answer) : result(told, answer));
+    const response = await request(`transactions/${transaction.id}/resolution`, resolution);
+    const renderResponse = response.confirmBefore ? renderPendingConfirmation : renderResult;
+    dialog.replaceChildren(renderResponse(resolution, response));
     dialog.querySelector("button").focus();
-  } catch (failure) {
-    const errors = failure.problem?.errors ?? [];
-    dialog.querySelector("#refusal").replaceChildren(
+  } catch (error) {
+    const fieldErrors = error.problem?.errors ?? [];
+    dialog.querySelector("#dialog-error").replaceChildren(
       h(
         "div",
-        { class: "note bad" },
-        h("p", {}, `Not resolved, as far as is known. ${failure.message}`),
-        errors.map(({ field, message }) => h("p", {}, `${field} ${message}`)),
+        { class: "notice bad" },
+        h("p", {}, `The resolution was not confirmed. ${error.message}`),
+        fieldErrors.map(({ field, message }) => h("p", {}, `${field} ${message}`)),
       ),
     );
     button.disabled = false;
   }
 }
 
-/** Where two operators must agree, and the other one has not said it yet. */
-function halfDone({ branch, outcome: told }, { by, confirmBefore }) {
+/** Shown when the cluster requires two operators and the second has not confirmed yet. */
+function renderPendingConfirmation({ branch, outcome }, { by, confirmBefore }) {
   return h(
     "div",
     {},
@@ -132,26 +136,34 @@ function halfDone({ branch, outcome: told }, { by, confirmBefore }) {
     h(
       "p",
       {},
-      `Nothing is resolved yet. Have somebody else than ${by} say the same of ${branch}, ${told}, before `,
+      `The branch is not resolved yet. An operator other than ${by} must also resolve ${branch} as ${outcome} before `,
       h("time", { datetime: confirmBefore }, new Date(confirmBefore).toLocaleTimeString()),
       ".",
     ),
-    h("div", { class: "buttons" }, h("button", { type: "button", class: "main", "data-action": "close" }, "Close")),
+    renderCloseButton(),
   );
 }
 
-function result({ branch, outcome: told }, answer) {
-  const others = unsettled(answer).filter(name => name !== branch);
+function renderResult({ branch, outcome }, transaction) {
+  const remaining = findUnresolvedBranches(transaction).filter(name => name !== branch);
   return h(
     "div",
     {},
     h("h2", { id: "dialog-title" }, "Resolved"),
-    h("p", {}, `${branch} stands as ${told}. The transaction is ${answer.outcome}, as before.`),
+    h("p", {}, `${branch} is recorded as ${outcome}. The transaction is still ${transaction.outcome}.`),
     h(
       "p",
       {},
-      others.length > 0 ? `Still open there: ${others.join(", ")}.` : "None of its branches needs anybody any more.",
+      remaining.length > 0 ? `Unresolved branches: ${remaining.join(", ")}.` : "No unresolved branches remain.",
     ),
-    h("div", { class: "buttons" }, h("button", { type: "button", class: "main", "data-action": "close" }, "Close")),
+    renderCloseButton(),
+  );
+}
+
+function renderCloseButton() {
+  return h(
+    "div",
+    { class: "buttons" },
+    h("button", { type: "button", class: "primary", "data-action": "close" }, "Close"),
   );
 }

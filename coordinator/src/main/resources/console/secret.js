@@ -1,44 +1,44 @@
-/** Asks for the secret of the cluster. */
+/** The sign-in dialog. */
 
-import { ask, useSecret } from "./api.js";
+import { request, setSecret } from "./api.js";
 import { h } from "./dom.js";
 
-/** Opens the dialog, which closes when the coordinator takes the secret. */
-export function askForSecret(dialog) {
-  const refusal = h("p", { id: "refusal", role: "alert" });
-  const field = h("input", { name: "secret", type: "password", required: true, autocomplete: "current-password" });
+/** Opens the dialog, which closes when the coordinator accepts the secret. */
+export function openSignInDialog(dialog) {
+  const errorMessage = h("p", { id: "dialog-error", role: "alert" });
+  const input = h("input", { name: "secret", type: "password", required: true, autocomplete: "current-password" });
   const form = h(
     "form",
     {},
-    h("h2", { id: "dialog-title" }, "The secret of this cluster"),
+    h("h2", { id: "dialog-title" }, "Sign in"),
     h(
       "p",
       {},
-      "It is your own, if you were given one, a token of your identity provider, or the value of ",
+      "Enter your client secret, a token from your identity provider, or the value of ",
       h("code", {}, "assent.security.secret"),
       ".",
     ),
-    h("p", {}, "This tab forgets it when it is closed or loaded again."),
-    h("label", {}, "Secret", field),
-    refusal,
+    h("p", {}, "The secret is discarded when you close or reload this tab."),
+    h("label", {}, "Secret", input),
+    errorMessage,
     h(
       "div",
       { class: "buttons" },
-      h("button", { class: "main" }, "Go on"),
+      h("button", { class: "primary" }, "Sign in"),
       h("button", { type: "button", "data-action": "close" }, "Cancel"),
     ),
   );
   form.addEventListener("submit", async event => {
     event.preventDefault();
-    useSecret(field.value.trim());
+    setSecret(input.value.trim());
     try {
-      await ask("transactions?limit=1"); // Not every secret opens it.
+      await request("transactions?limit=1"); // Also verifies that the secret has a role that may use the console.
       dialog.close();
-    } catch (failure) {
-      const isToken = field.value.split(".").length === 3; // What is wrong with one, the coordinator says.
-      refusal.textContent =
-        failure.wantsSecret && !isToken ? "This secret is wrong: the coordinator refuses it." : failure.message;
-      field.select();
+    } catch (error) {
+      const isToken = input.value.split(".").length === 3; // The coordinator explains why it rejects a token.
+      errorMessage.textContent =
+        error.isUnauthenticated && !isToken ? "The coordinator rejected this secret." : error.message;
+      input.select();
     }
   });
   dialog.replaceChildren(form);

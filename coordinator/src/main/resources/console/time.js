@@ -1,4 +1,4 @@
-/** Instants in words, by the clock of the coordinators: that of this machine may be wrong. */
+/** Formats instants and durations. Uses the coordinator's clock, because the browser's clock may be wrong. */
 
 import { h } from "./dom.js";
 
@@ -8,29 +8,29 @@ const UNITS = [
   ["min", 60],
 ];
 
-let aheadMillis = 0;
+let clockOffsetMillis = 0;
 
-/** Notes the time that an answer tells, which is exact to a second. */
-export function hearTime(date) {
-  const ahead = Date.parse(date) - Date.now();
-  aheadMillis = Math.abs(ahead) > 2_000 ? ahead : 0;
+/** Adjusts the clock to a response's Date header, which has a resolution of one second. */
+export function syncClock(date) {
+  const offset = Date.parse(date) - Date.now();
+  clockOffsetMillis = Math.abs(offset) > 2_000 ? offset : 0;
 }
 
 export function now() {
-  return Date.now() + aheadMillis;
+  return Date.now() + clockOffsetMillis;
 }
 
-/** A time span, no more exact than is of use: "40 s", "5 min", "2 h 5 min". */
-export function span(millis) {
-  let rest = Math.max(0, Math.round(millis / 1000));
-  const first = UNITS.findIndex(([, seconds]) => rest >= seconds);
+/** Formats a rounded duration, such as "40 s", "5 min" or "2 h 5 min". */
+export function formatDuration(millis) {
+  let remainder = Math.max(0, Math.round(millis / 1000));
+  const first = UNITS.findIndex(([, seconds]) => remainder >= seconds);
   if (first < 0) {
-    return `${rest} s`;
+    return `${remainder} s`;
   }
   const parts = [];
   for (const [unit, seconds] of UNITS.slice(first, first + 2)) {
-    const count = Math.floor(rest / seconds);
-    rest -= count * seconds;
+    const count = Math.floor(remainder / seconds);
+    remainder -= count * seconds;
     if (count > 0) {
       parts.push(`${count} ${unit}`);
     }
@@ -38,42 +38,42 @@ export function span(millis) {
   return parts.join(" ");
 }
 
-/** A time span as exact as it is measured: "17 ms", "2.5 s"; from a minute on as span() has it. */
-export function shortSpan(millis) {
+/** Formats a duration with more precision below one minute, such as "0.4 ms", "17 ms" or "2.5 s". */
+export function formatPreciseDuration(millis) {
   if (millis < 1_000) {
-    return `${millis} ms`;
+    return `${millis < 10 ? Number(millis.toPrecision(2)) : Math.round(millis)} ms`;
   }
-  return millis < 60_000 ? `${Math.round(millis / 100) / 10} s` : span(millis);
+  return millis < 60_000 ? `${Math.round(millis / 100) / 10} s` : formatDuration(millis);
 }
 
 /**
- * Time of day in UTC, as logs and messages have it; with the day when that is not today.
+ * Formats a time of day in UTC, preceded by the date unless it is today.
  *
- * @param length of the time: 8 characters for seconds, 12 for milliseconds
+ * @param length the length of the time: 8 characters for seconds, 12 for milliseconds
  */
-export function clock(millis, length = 8) {
+export function formatTime(millis, length = 8) {
   const [day, time] = new Date(millis).toISOString().split("T");
-  const today = new Date(now()).toISOString().startsWith(day);
-  return `${today ? "" : `${day} `}${time.slice(0, length)} UTC`;
+  const isToday = new Date(now()).toISOString().startsWith(day);
+  return `${isToday ? "" : `${day} `}${time.slice(0, length)} UTC`;
 }
 
 /**
- * An instant as a coordinator wrote it: how long ago, and exactly.
+ * Renders an ISO-8601 instant as a relative time, followed by the exact time.
  *
- * @param before a word before the span, such as "for"; without it, "ago" follows
+ * @param prefix a word such as "for" to put before the duration, instead of "ago" after it
  */
-export function when(instant, before) {
+export function renderInstant(instant, prefix) {
   if (!instant) {
-    return h("span", {}, "time not known");
+    return h("span", {}, "time unknown");
   }
-  const at = Date.parse(instant);
-  const away = now() - at;
-  const words = away < 0 ? `in ${span(-away)}` : before ? `${before} ${span(away)}` : `${span(away)} ago`;
+  const millis = Date.parse(instant);
+  const age = now() - millis;
+  const duration = formatDuration(Math.abs(age));
   return h(
     "time",
-    { datetime: instant, title: new Date(at).toString() },
-    words,
+    { datetime: instant, title: new Date(millis).toString() },
+    age < 0 ? `in ${duration}` : prefix ? `${prefix} ${duration}` : `${duration} ago`,
     " ",
-    h("span", { class: "exact" }, `(${clock(at)})`),
+    h("span", { class: "exact" }, `(${formatTime(millis)})`),
   );
 }

@@ -1,144 +1,174 @@
-/** One transaction: how far it is, when that was, and what each branch does. */
+/** The page of one transaction: its state, timeline and branches. */
 
-import { ask, askFor } from "./api.js";
+import { request, requestOptional } from "./api.js";
+import {
+  formatAttention,
+  formatLabels,
+  renderBadge,
+  renderCauseAndRemedy,
+  renderMissingData,
+  renderProperties,
+  renderResolveButton,
+} from "./components.js";
 import { h } from "./dom.js";
-import { causeAndRemedy, facts, labelsOf, missing, resolveButton, state, titleOf } from "./parts.js";
-import { canBeResolved } from "./resolution.js";
-import { when } from "./time.js";
-import { timeline } from "./timeline.js";
+import { isResolvable } from "./resolution.js";
+import { renderInstant } from "./time.js";
+import { renderTimeline } from "./timeline.js";
+import { formatElapsed, isInProgress } from "./transaction-table.js";
 
 export async function load({ id }) {
   const path = `transactions/${encodeURIComponent(id)}`;
   let transaction;
-  let copied = false;
+  let isLocalRead = false;
   try {
-    transaction = await ask(path);
-  } catch (failure) {
-    // The outcome is not kept as long as the history.
-    if (failure.status === 410) {
-      return { id, transactions: [], history: await ask(`${path}/events`) };
+    transaction = await request(path);
+  } catch (error) {
+    // The history is retained longer than the outcome.
+    if (error.status === 410) {
+      return { id, transactions: [], history: await request(`${path}/events`) };
     }
-    // Without a leader, the coordinator still tells what stands in its own copy of the log.
-    if (failure.status !== 503) {
-      throw failure;
+    // Without a leader, the coordinator can still read its local replica.
+    if (error.status !== 503) {
+      throw error;
     }
-    transaction = await ask(`${path}?consistency=local`);
-    copied = true;
+    transaction = await request(`${path}?consistency=local`);
+    isLocalRead = true;
   }
-  const [found, history] = await Promise.all([complete(transaction), askFor(`${path}/events`)]);
-  return { ...found, copied, history };
+  const history = await requestOptional(`${path}/events`);
+  const result = await findSearchResult(transaction, history);
+  return { ...result, isLocalRead, history };
 }
 
 /**
- * What is wrong is told to a search only, and any node but the leader has forgotten name and times of what is decided.
- * There is no search by id: the newest that were begun until then are looked through.
+ * Returns the transaction as a search result if possible. Only a search result includes the attention entry, and the
+ * name and times of a finished transaction. There is no ID filter, so this searches by start time.
  */
-async function complete(transaction) {
+async function findSearchResult(transaction, { events }) {
   const { id, createdAt, decidedAt } = transaction;
-  const latest = Date.parse(createdAt ?? decidedAt);
-  let found = {};
-  if (latest) {
-    const to = new Date(latest + 1).toISOString();
+  const latestStart = Date.parse(createdAt ?? decidedAt ?? events?.[0]?.at);
+  let result = {};
+  if (latestStart) {
+    const to = new Date(latestStart + 1).toISOString();
     for (const filter of createdAt ? [{ attention: "ANY" }] : [{ attention: "ANY" }, {}]) {
-      found = await askFor(`transactions?${new URLSearchParams({ ...filter, to, limit: 100 })}`);
-      const same = found.transactions?.find(other => other.id === id);
-      if (same) {
-        return { ...found, transactions: [same] };
+      result = await requestOptional(`transactions?${new URLSearchParams({ ...filter, to, limit: 100 })}`);
+      const match = result.transactions?.find(candidate => candidate.id === id);
+      if (match) {
+        return { ...result, transactions: [match] };
       }
     }
   }
-  return { ...found, transactions: [transaction] };
+  return { ...result, transactions: [transaction] };
 }
 
-export function headline({ transactions: [transaction] }) {
+export function getTitle({ transactions: [transaction] }) {
   return transaction?.name ?? "Transaction";
 }
 
-export function render(found) {
-  const [transaction] = found.transactions;
+export function render(data) {
+  const [transaction] = data.transactions;
   if (!transaction) {
     return [
-      h("h1", { tabindex: -1 }, headline(found)),
-      h("p", { class: "id" }, found.id),
-      h("p", { class: "note warn" }, "It is older than the outcomes that the cluster keeps. This is from the history."),
-      timeline(found.history),
-    ];
-  }
-  const { attention } = transaction;
-  return [
-    h("h1", { tabindex: -1 }, headline(found), " ", state(transaction.state)),
-    h("p", { class: "id" }, transaction.id),
-    found.copied &&
+      h("h1", { tabindex: -1 }, getTitle(data)),
+      h("p", { class: "id" }, data.id),
       h(
         "p",
-        { class: "note warn" },
-        "Its group has no leader. This is what the asked coordinator has in its own copy of the log; it may be old.",
+        { class: "notice warn" },
+        "The cluster no longer retains this outcome. These events are from the history.",
       ),
-    missing(found),
-    attention &&
+      renderTimeline(data.history, false),
+    ];
+  }
+  return [
+    h("h1", { tabindex: -1 }, getTitle(data), " ", renderBadge(transaction.state)),
+    h("p", { class: "id" }, transaction.id),
+    data.isLocalRead &&
       h(
-        "section",
-        { class: "card bad", "data-key": "attention", "aria-label": titleOf(attention) },
-        h("h2", {}, titleOf(attention)),
-        h("p", { class: "since" }, when(attention.since, "for"), " · ", h("code", {}, attention.code)),
-        causeAndRemedy(attention),
-        canBeResolved(transaction) && h("p", { class: "buttons" }, resolveButton(transaction, attention.branch)),
+        "p",
+        { class: "notice warn" },
+        "The transaction's group has no leader. This data is from the coordinator's local replica and may be stale.",
       ),
+    renderMissingData(data),
+    transaction.attention && renderAttention(transaction),
+    renderTimeline(data.history, isInProgress(transaction)),
     h("h2", {}, "Branches"),
-    transaction.branches.length === 0 && h("p", {}, "None is known."),
-    transaction.branches.map(branch => branchCard(branch, transaction.heuristics)),
-    timeline(found.history),
-    h("div", { class: "tiles" }, times(transaction), more(transaction)),
+    h(
+      "div",
+      { class: "tiles" },
+      transaction.branches.length === 0 && h("p", {}, "No branches are known."),
+      transaction.branches.map(branch => renderBranch(branch, transaction.heuristics)),
+    ),
+    h("div", { class: "tiles" }, renderTimes(transaction), renderDetails(transaction)),
   ];
 }
 
-function branchCard({ participant, state: word, vote, endpoint, fallbackEndpoint, attempts, lastError }, heuristics) {
-  const report = heuristics.find(({ branch }) => branch === participant);
+function renderAttention(transaction) {
+  const { attention } = transaction;
   return h(
     "section",
-    { class: "card", "data-key": participant },
-    h("h3", {}, participant, " ", report ? byItself(report) : state(word)),
-    facts([
-      ["Vote", vote ?? "none yet"],
+    { class: "card bad", "data-key": "attention", "aria-label": formatAttention(attention) },
+    h(
+      "div",
+      { class: "heading" },
+      h("h2", {}, formatAttention(attention)),
+      h("p", { class: "secondary" }, renderInstant(attention.since, "for"), " · ", h("code", {}, attention.code)),
+    ),
+    renderCauseAndRemedy(attention),
+    isResolvable(transaction) && h("p", { class: "buttons" }, renderResolveButton(transaction, attention.branch)),
+  );
+}
+
+function renderBranch({ participant, state, vote, endpoint, fallbackEndpoint, attempts, lastError }, heuristics) {
+  const heuristic = heuristics.find(({ branch }) => branch === participant);
+  return h(
+    "section",
+    { class: "card", "data-key": `branch ${participant}` },
+    h("h3", {}, participant, " ", heuristic ? renderHeuristic(heuristic) : renderBadge(state)),
+    renderProperties([
+      ["Vote", vote ?? "none"],
       ["Last error", lastError],
-      ["Messages sent", attempts],
+      ["Messages", attempts],
       ["Endpoint", endpoint],
-      ["Second endpoint", fallbackEndpoint],
+      ["Fallback endpoint", fallbackEndpoint],
     ]),
   );
 }
 
-/** What the participant did, whatever it was told. */
-function byItself({ kind, resolved }) {
-  return resolved ? state(`${kind} by itself, resolved by an operator`, "calm") : state(`${kind} by itself`, "bad");
+function renderHeuristic({ kind, resolved }) {
+  return resolved
+    ? renderBadge(`Heuristic ${kind}, resolved by an operator`, "neutral")
+    : renderBadge(`Heuristic ${kind}`, "bad");
 }
 
-function times({ outcome, createdAt, deadline, decidedAt, completedAt }) {
+function renderTimes(transaction) {
+  const { outcome, createdAt, deadline, decidedAt, completedAt } = transaction;
   return h(
     "section",
     { class: "card" },
     h("h2", {}, "Times"),
-    facts([
-      ["Begun", createdAt && when(createdAt)],
-      ["Deadline", !outcome && deadline && when(deadline)],
-      ["Decided", decidedAt && when(decidedAt)],
-      ["Confirmed", completedAt && when(completedAt)],
+    renderProperties([
+      ["Started", createdAt && renderInstant(createdAt)],
+      ["Deadline", !outcome && deadline && renderInstant(deadline)],
+      ["Decided", decidedAt && renderInstant(decidedAt)],
+      ["Completed", completedAt && renderInstant(completedAt)],
+      ["Duration", formatElapsed(transaction)],
     ]),
   );
 }
 
-function more({ outcome, reason, initiator, protocol, group, term, ...transaction }) {
+function renderDetails(transaction) {
+  const { outcome, reason, initiator, protocol, group, term } = transaction;
   return h(
     "section",
     { class: "card" },
-    h("h2", {}, "More"),
-    facts([
+    h("h2", {}, "Details"),
+    renderProperties([
       ["Outcome", outcome ?? "undecided"],
-      ["Why it aborted", reason && [reason.code, reason.branch, reason.message].filter(Boolean).join(" · ")],
+      ["Abort reason", reason && [reason.code, reason.branch, reason.message].filter(Boolean).join(" · ")],
       ["Initiator", initiator],
-      ["Labels", labelsOf(transaction).join(" ")],
+      ["Labels", formatLabels(transaction)],
       ["Protocol", protocol],
-      ["Group, term", `${group}, ${term}`],
+      ["Group", group],
+      ["Term", term],
     ]),
   );
 }

@@ -1,12 +1,12 @@
-/** Finds transactions by what is known of them. */
+/** The transaction search page. */
 
-import { ask } from "./api.js";
+import { request } from "./api.js";
+import { renderMissingData } from "./components.js";
 import { h } from "./dom.js";
-import { line, missing, titleOf } from "./parts.js";
-import { when } from "./time.js";
+import { renderTransactionTable } from "./transaction-table.js";
 
 const STATES = ["ACTIVE", "PREPARING", "PRE_COMMITTING", "COMMITTING", "ABORTING", "COMMITTED", "ABORTED"];
-const ATTENTIONS = [
+const ATTENTION_CODES = [
   "ANY",
   "WAITS_FOR_VOTE",
   "WAITS_FOR_ACK",
@@ -20,97 +20,86 @@ const ATTENTIONS = [
 const AGES = { PT30S: "30 seconds", PT5M: "5 minutes", PT1H: "1 hour", P1D: "1 day" };
 
 export async function load({ query }) {
-  return ask(`transactions?${query}`);
+  return request(`transactions?${query}`);
 }
 
-export function headline() {
+export function getTitle() {
   return "Transactions";
 }
 
-export function render(found, cluster, { query }) {
-  const { transactions, next } = found;
-  const older = new URLSearchParams(query);
-  older.set("cursor", next);
+export function render(data, cluster, { query }) {
+  const { transactions, next } = data;
+  const nextPage = new URLSearchParams(query);
+  nextPage.set("cursor", next);
   return [
-    h("h1", { tabindex: -1 }, headline()),
-    form(query),
-    missing(found),
-    h(
-      "ul",
-      { class: "lines card" },
-      transactions.map(transaction =>
-        line(transaction, [when(transaction.createdAt ?? transaction.decidedAt), " ", trouble(transaction)]),
-      ),
-    ),
-    transactions.length === 0 && h("p", {}, "None was found among those that are open or have ended lately."),
+    h("h1", { tabindex: -1 }, getTitle()),
+    renderForm(query),
+    renderMissingData(data),
+    transactions.length === 0
+      ? h("p", {}, "No open or recently finished transactions match.")
+      : h("div", { class: "card", "data-key": "results" }, renderTransactionTable(transactions, true)),
     h(
       "p",
       { class: "buttons" },
-      query.has("cursor") && h("a", { href: `#/transactions?${newest(query)}` }, "The newest"),
-      next && h("a", { href: `#/transactions?${older}` }, "Older ones"),
+      query.has("cursor") && h("a", { href: `#/transactions?${removeCursor(query)}` }, "Newest"),
+      next && h("a", { href: `#/transactions?${nextPage}` }, "Older"),
     ),
   ];
 }
 
-function newest(query) {
-  const first = new URLSearchParams(query);
-  first.delete("cursor");
-  return first;
+function removeCursor(query) {
+  const firstPage = new URLSearchParams(query);
+  firstPage.delete("cursor");
+  return firstPage;
 }
 
-function trouble({ attention }) {
-  return (
-    attention && h("span", { class: "state bad" }, h("span", { "aria-hidden": "true" }, "✕"), ` ${titleOf(attention)}`)
-  );
-}
-
-/** What is typed here stays through refreshes, and is made anew with another search. */
-function form(query) {
+/** The form is keyed by the query, so that input survives a refresh and is reset by a different search. */
+function renderForm(query) {
   return h(
     "form",
-    { class: "card search", role: "search", "data-action": "search", "data-key": `search ${newest(query)}` },
-    field(query, "id", "Id", "of a log line, all of it"),
-    choice(query, "attention", "Needs attention", ATTENTIONS),
-    choice(query, "state", "State", STATES),
-    field(query, "participant", "Participant", "bank-b"),
-    field(query, "name", "Name", "transfer"),
-    field(query, "initiator", "Initiator", "shop"),
-    field(query, "label", "Label", "order:17"),
-    choice(query, "olderThan", "Older than", Object.keys(AGES), AGES),
-    h("button", { class: "main" }, "Search"),
+    { class: "card search", role: "search", "data-action": "search", "data-key": `search ${removeCursor(query)}` },
+    renderInput(query, "id", "ID", "full transaction ID"),
+    renderSelect(query, "attention", "Needs attention", ATTENTION_CODES),
+    renderSelect(query, "state", "State", STATES),
+    renderInput(query, "participant", "Participant", "bank-b"),
+    renderInput(query, "name", "Name", "transfer"),
+    renderInput(query, "initiator", "Initiator", "shop"),
+    renderInput(query, "label", "Label", "order:17"),
+    renderSelect(query, "olderThan", "Older than", Object.keys(AGES), AGES),
+    h("button", { class: "primary" }, "Search"),
   );
 }
 
-function field(query, name, title, example) {
+function renderInput(query, name, label, placeholder) {
   return h(
     "label",
     {},
-    title,
-    h("input", { name, value: query.get(name), placeholder: example, autocomplete: "off", spellcheck: "false" }),
+    label,
+    h("input", { name, value: query.get(name), placeholder, autocomplete: "off", spellcheck: "false" }),
   );
 }
 
-function choice(query, name, title, values, titles = {}) {
-  const given = query.get(name);
-  const all = given && !values.includes(given) ? [given, ...values] : values;
+function renderSelect(query, name, label, values, valueLabels = {}) {
+  const selected = query.get(name);
+  const options = selected && !values.includes(selected) ? [selected, ...values] : values;
   return h(
     "label",
     {},
-    title,
+    label,
     h(
       "select",
       { name },
-      h("option", { value: "" }, "any"),
-      all.map(value => h("option", { value, selected: value === given }, titles[value] ?? value)),
+      h("option", { value: "" }, "No filter"),
+      options.map(value => h("option", { value, selected: value === selected }, valueLabels[value] ?? value)),
     ),
   );
 }
 
-/** Where a search leads: to its answer, or straight to the transaction whose id is given. */
-export function target(form) {
-  const given = [...new FormData(form)]
+/** Returns the URL of the search results, or that of the transaction if the form contains an ID. */
+export function buildSearchUrl(form) {
+  const filters = [...new FormData(form)]
     .map(([name, value]) => [name, value.trim()])
     .filter(([, value]) => value !== "");
-  const query = new URLSearchParams(given);
+  const query = new URLSearchParams(filters);
   return query.has("id") ? `#/transactions/${encodeURIComponent(query.get("id"))}` : `#/transactions?${query}`;
 }

@@ -29,19 +29,19 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** One page in a real browser, driven by keys over the DevTools protocol. It reaches this machine only. */
+/** Drives one browser page by keyboard over the DevTools protocol. The browser can reach only this machine. */
 final class Chromium implements AutoCloseable {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Map<String, Integer> KEYS = Map.of("Tab", 9, "Enter", 13, " ", 32);
 
     private final Process process;
-    private final Answers answers = new Answers();
+    private final Responses responses = new Responses();
     private final AtomicInteger calls = new AtomicInteger();
     private final WebSocket page;
 
-    /** The program, where one is installed. */
+    /** Returns the browser executable, if one is installed. */
     static Optional<Path> program() {
         String path = new ProcessBuilder().environment().getOrDefault("PATH", "");
         return Arrays.stream(path.split(File.pathSeparator, -1))
@@ -51,12 +51,12 @@ final class Chromium implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Starts it with a profile of its own in this directory. */
+    /** Starts the browser with a new profile in the given directory. */
     Chromium(Path program, Path profile) throws IOException {
         process = Watchdog.start(new ProcessBuilder(
                         program.toString(),
                         "--headless",
-                        // It shows nothing but our pages, and root has no sandbox.
+                        // The browser loads only our pages, and the sandbox does not work as root.
                         "--no-sandbox",
                         "--disable-gpu",
                         "--hide-scrollbars",
@@ -72,7 +72,7 @@ final class Chromium implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD));
         Path port = profile.resolve("DevToolsActivePort");
-        await("the browser's port").atMost(PATIENCE).until(() -> Files.exists(port) && lines(port) > 1);
+        await("the browser's port").atMost(TIMEOUT).until(() -> Files.exists(port) && lines(port) > 1);
         HttpClient client = HttpClient.newHttpClient();
         URI list = URI.create("http://127.0.0.1:" + Files.readAllLines(port).getFirst() + "/json/new?about:blank");
         String created = send(
@@ -85,7 +85,7 @@ final class Chromium implements AutoCloseable {
                         URI.create(JSON.readTree(created)
                                 .path("webSocketDebuggerUrl")
                                 .asString()),
-                        answers)
+                        responses)
                 .join();
     }
 
@@ -102,21 +102,21 @@ final class Chromium implements AutoCloseable {
         }
     }
 
-    /** Puts the parts of messages together, and gives each answer to who waits for it. */
-    private static final class Answers implements WebSocket.Listener {
+    /** Reassembles messages and completes the pending call that each response belongs to. */
+    private static final class Responses implements WebSocket.Listener {
         private final Map<Integer, CompletableFuture<JsonNode>> waiting = new ConcurrentHashMap<>();
-        private final StringBuilder begun = new StringBuilder();
+        private final StringBuilder buffer = new StringBuilder();
 
         @Override
         public CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
-            begun.append(part);
+            buffer.append(part);
             if (last) {
-                JsonNode message = JSON.readTree(begun.toString());
-                begun.setLength(0);
-                CompletableFuture<JsonNode> answer =
+                JsonNode message = JSON.readTree(buffer.toString());
+                buffer.setLength(0);
+                CompletableFuture<JsonNode> response =
                         waiting.remove(message.path("id").asInt(0));
-                if (answer != null) {
-                    answer.complete(message);
+                if (response != null) {
+                    response.complete(message);
                 }
             }
             socket.request(1);
@@ -126,12 +126,12 @@ final class Chromium implements AutoCloseable {
 
     private JsonNode call(String method, Map<String, ?> parameters) {
         int id = calls.incrementAndGet();
-        CompletableFuture<JsonNode> answer = new CompletableFuture<>();
-        answers.waiting.put(id, answer);
+        CompletableFuture<JsonNode> response = new CompletableFuture<>();
+        responses.waiting.put(id, response);
         page.sendText(JSON.writeValueAsString(Map.of("id", id, "method", method, "params", parameters)), true)
                 .join();
         JsonNode message =
-                answer.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+                response.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
         if (message.has("error") || message.at("/result/exceptionDetails").isObject()) {
             throw new AssertionError(method + ": " + message);
         }
@@ -142,8 +142,8 @@ final class Chromium implements AutoCloseable {
         call("Page.navigate", Map.of("url", url));
     }
 
-    /** How wide the window is, and whether the system is dark. */
-    void looks(int width, boolean dark) {
+    /** Sets the window width and the preferred colour scheme. */
+    void emulate(int width, boolean dark) {
         call(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", false));
@@ -152,25 +152,25 @@ final class Chromium implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
-    /** The value of an expression in the page. */
+    /** Evaluates a JavaScript expression in the page. */
     String read(String expression) {
         return call("Runtime.evaluate", Map.of("expression", "String(" + expression + ")", "returnByValue", true))
                 .at("/result/value")
                 .asString();
     }
 
-    /** What a reader sees. */
+    /** Returns the visible text of the page. */
     String text() {
-        return read("document.body.innerText");
+        return read("document.body?.innerText");
     }
 
-    /** What has the focus, as a reader knows it: its text, or the name of a field. */
+    /** Returns the name of the focused form field, or the text of any other focused element. */
     String focused() {
-        return read("document.activeElement.name || document.activeElement.innerText");
+        return read("document.activeElement?.name || document.activeElement?.innerText");
     }
 
     void awaitText(String text) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(text()).contains(text));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(text()).contains(text));
     }
 
     /** Presses a key by its name, or the space bar. */
@@ -190,7 +190,7 @@ final class Chromium implements AutoCloseable {
         call("Input.insertText", Map.of("text", text));
     }
 
-    /** Presses the tab key until what begins with this text has the focus. */
+    /** Presses the tab key until an element that starts with this text has the focus. */
     void tabTo(String text) {
         StringBuilder passed = new StringBuilder();
         for (int i = 0; i < 60; i++) {
@@ -204,8 +204,8 @@ final class Chromium implements AutoCloseable {
         throw new AssertionError("The tab key does not lead to " + text + " but to " + passed);
     }
 
-    /** Writes a picture of the whole page, in which nothing has the focus. */
-    void picture(Path file) throws IOException {
+    /** Removes the focus and saves a screenshot of the whole page. */
+    void saveScreenshot(Path file) throws IOException {
         read("document.activeElement.blur()");
         JsonNode taken = call("Page.captureScreenshot", Map.of("captureBeyondViewport", true));
         Files.createDirectories(file.getParent());
@@ -216,7 +216,7 @@ final class Chromium implements AutoCloseable {
     public void close() {
         page.sendText("{\"id\":0,\"method\":\"Browser.close\"}", true).join();
         try {
-            if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
                 process.destroyForcibly().waitFor(10, TimeUnit.SECONDS);
             }

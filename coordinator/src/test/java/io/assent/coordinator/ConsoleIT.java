@@ -9,6 +9,7 @@ import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,13 +17,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An operator at the console, with a keyboard, in a real browser. {@code -Dassent.docs=write} takes the picture of the
- * documentation anew.
+ * Operates the console by keyboard in a real browser. {@code -Dassent.pictures=<directory>} saves screenshots at two
+ * widths in both colour schemes.
  */
 @SystemTest
 class ConsoleIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
     private static final String SECRET_OF_ANNA = "anna-" + SECRET;
     private static final String[] BEARER = {"Authorization", "Bearer " + SECRET};
@@ -55,14 +56,14 @@ class ConsoleIT {
     }
 
     private void enter(String secret) {
-        await().atMost(PATIENCE).until(() -> browser.focused().equals("secret"));
+        await().atMost(TIMEOUT).until(() -> browser.focused().equals("secret"));
         browser.type(secret);
         browser.press("Enter");
     }
 
     private void startAll() {
         nodes.startAll();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> nodes.api(1).post("/v1/transactions", "", BEARER).status() == 201);
     }
@@ -86,8 +87,8 @@ class ConsoleIT {
         return id;
     }
 
-    /** A node that leads nothing: the console has to work there too. */
-    private int follower() {
+    /** Returns a node that leads no group, so that it must fetch all data from the other nodes. */
+    private int findFollower() {
         String leader = nodes.api(1).get("/v1/cluster", BEARER).expect(200).text("/groups/0/leader");
         return leader.equals("n2") ? 1 : 2;
     }
@@ -97,36 +98,38 @@ class ConsoleIT {
         try (ScriptedParticipant participant = new ScriptedParticipant()) {
             startAll();
             participant.replies("stock", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+            finishOrders(participant);
             String heuristic = commit("refund", "stock", participant.endpoint());
             commit(
                     "transfer",
                     "bank-b",
                     participant.endpoint("/gone", aResponse().withStatus(404)));
-            int asked = follower();
-            browser.looks(1100, false);
-            browser.open(nodes.api(asked).url() + "/console/");
+            int follower = findFollower();
+            browser.emulate(1100, false);
+            browser.open(nodes.api(follower).url() + "/console/");
 
             enter("x" + SECRET);
-            browser.awaitText("This secret is wrong");
+            browser.awaitText("The coordinator rejected this secret.");
             enter(SECRET);
             browser.awaitText("2 transactions need attention");
             assertThat(browser.text())
-                    .contains("bank-b has not confirmed the commit", "answered 404", "What to do", "order:17");
-            takePicture();
+                    .contains("bank-b has not acknowledged the commit", "returned HTTP 404", "What to do", "order:17");
+            assertChartsShowTheLeadersActivity();
+            saveScreenshots("overview");
 
             browser.tabTo("refund");
             browser.press("Enter");
-            browser.awaitText("stock has rolled its branch back by itself");
-            browser.awaitText("ROLLBACK by itself");
+            browser.awaitText("stock rolled back its branch heuristically");
+            browser.awaitText("Heuristic ROLLBACK");
             assertThat(browser.text()).contains(heuristic, "<b>shop</b>");
-            browser.awaitText("What happened");
-            assertThat(browser.read("document.querySelector('.timeline').innerText"))
-                    .containsSubsequence("Begun", "Voted", "YES", "Decided", "Ended its branch by itself", "ROLLBACK");
-            takePictures("transaction");
+            browser.awaitText("Timeline");
+            assertThat(textOf(".timeline"))
+                    .containsSubsequence("Started", "Voted", "YES", "Decided", "Heuristic outcome", "ROLLBACK");
+            saveScreenshots("transaction");
 
             browser.tabTo("Resolve…");
             browser.press("Enter");
-            browser.awaitText("The transaction is COMMITTED and stays so.");
+            browser.awaitText("The transaction remains COMMITTED.");
             browser.tabTo("outcome");
             browser.press(" ");
             browser.tabTo("by");
@@ -135,19 +138,84 @@ class ConsoleIT {
             browser.type("booked by hand");
             browser.tabTo("Resolve this branch");
             browser.press("Enter");
-            browser.awaitText("stock stands as COMMITTED. The transaction is COMMITTED, as before.");
+            browser.awaitText("stock is recorded as COMMITTED. The transaction is still COMMITTED.");
             browser.press("Enter");
             browser.awaitText("COMMITTED by anna: booked by hand");
-            assertThat(nodes.api(asked)
+            assertThat(nodes.api(follower)
                             .get("/v1/transactions/" + heuristic, BEARER)
                             .expect(200)
                             .text("/outcome"))
                     .isEqualTo("COMMITTED");
 
-            browser.tabTo("Now");
+            browser.tabTo("Overview");
             browser.press("Enter");
             browser.awaitText("1 transaction needs attention");
+            assertListLeadsToLanes();
         }
+    }
+
+    /** Finishes two transactions with two branches each: "order" commits, and "sold out" aborts on a NO vote. */
+    private void finishOrders(ScriptedParticipant participant) {
+        participant.replies("depot", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'<i>empty</i>'}");
+        String endpoint = "'endpoint':'" + participant.endpoint() + "'";
+        Map.of("order", "shipping", "sold out", "depot").forEach((name, second) -> {
+            String id = nodes.api(1)
+                    .post("/v1/transactions", "{'name':'" + name + "'}", BEARER)
+                    .expect(201)
+                    .text("/id");
+            String body = "{'branches':[{'participant':'billing'," + endpoint + "},{'participant':'" + second + "',"
+                    + endpoint + "}]}";
+            nodes.api(1).post("/v1/transactions/" + id + "/commit", body, BEARER);
+        });
+    }
+
+    private void assertChartsShowTheLeadersActivity() {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(textOf(".activity"))
+                        .containsPattern("[1-9]\\d* commits?, 1 abort")
+                        .containsSubsequence("Top abort reasons", "VOTE_NO", "A participant voted NO")
+                        .containsSubsequence("votes", "Median", "decision", "Median", "acknowledgements", "p99")
+                        .doesNotContain("Partial data"));
+        // Each canvas must have blue or green pixels, which only the series use.
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(browser.read("""
+                        [...document.querySelectorAll('time-chart canvas')].map(canvas => canvas
+                            .getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data
+                            .some((red, i, data) => i % 4 === 0 && data[i + 3] > 30 && data[i + 1] - red > 60))""")).isEqualTo("true,true,true,true"));
+        assertFitsANarrowWindow();
+    }
+
+    private void assertListLeadsToLanes() throws IOException {
+        browser.tabTo("Transactions");
+        browser.press("Enter");
+        browser.awaitText("sold out");
+        assertThat(textOf("thead")).containsSubsequence("Transaction", "State", "Participants", "Started", "Duration");
+        assertThat(textOf("tbody")).containsPattern("(?s)billing, shipping.*?UTC\\)\\s+[\\d.]+ m?s\\s");
+        saveScreenshots("transactions");
+        assertFitsANarrowWindow();
+
+        browser.tabTo("sold out");
+        browser.press("Enter");
+        browser.awaitText("Timeline");
+        assertThat(browser.read("[...document.querySelectorAll('.lane .name')].map(name => name.innerText)"))
+                .isEqualTo("Coordinator,billing,depot");
+        assertThat(browser.read("[...document.querySelectorAll('.lane:nth-child(3) .marker')].map(dot => dot.title)"))
+                .containsSubsequence("Enlisted", "Prepare sent", "Voted NO");
+        assertThat(textOf(".timeline")).contains("<i>empty</i>");
+        assertThat(textOf("h1")).startsWith("sold out");
+        assertFitsANarrowWindow();
+    }
+
+    private void assertFitsANarrowWindow() {
+        browser.emulate(360, true);
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(browser.read("document.documentElement.scrollWidth"))
+                        .isEqualTo("360"));
+        browser.emulate(1100, false);
+    }
+
+    private String textOf(String selector) {
+        return browser.read("document.querySelector('" + selector + "')?.innerText");
     }
 
     @Test
@@ -161,11 +229,11 @@ class ConsoleIT {
             browser.awaitText("1 transaction needs attention");
             browser.tabTo("refund");
             browser.press("Enter");
-            browser.awaitText("ROLLBACK by itself");
+            browser.awaitText("Heuristic ROLLBACK");
 
             browser.tabTo("Resolve…");
             browser.press("Enter");
-            browser.awaitText("It will stand in the log under your name, anna.");
+            browser.awaitText("The audit log will record this resolution under your name, anna.");
             browser.tabTo("outcome");
             browser.press(" ");
             browser.tabTo("reason");
@@ -173,27 +241,21 @@ class ConsoleIT {
             browser.tabTo("Resolve this branch");
             browser.press("Enter");
 
-            browser.awaitText("stock stands as COMMITTED. The transaction is COMMITTED, as before.");
+            browser.awaitText("stock is recorded as COMMITTED. The transaction is still COMMITTED.");
         }
     }
 
-    /** What it looks like on a phone and on a desk, for whoever wants to see it with his own eyes. */
-    private void takePictures(String name) throws IOException {
+    /** Saves screenshots for visual inspection, if requested. */
+    private void saveScreenshots(String name) throws IOException {
         String folder = System.getProperty("assent.pictures");
         if (folder != null) {
             for (int width : new int[] {360, 1100}) {
                 for (boolean dark : new boolean[] {false, true}) {
-                    browser.looks(width, dark);
-                    browser.picture(Path.of(folder, name + "-" + width + (dark ? "-dark" : "") + ".png"));
+                    browser.emulate(width, dark);
+                    browser.saveScreenshot(Path.of(folder, name + "-" + width + (dark ? "-dark" : "") + ".png"));
                 }
             }
-            browser.looks(1100, false);
-        }
-    }
-
-    private void takePicture() throws IOException {
-        if ("write".equals(System.getProperty("assent.docs"))) {
-            browser.picture(Path.of("..", "docs", "images", "console.png"));
+            browser.emulate(1100, false);
         }
     }
 
@@ -202,12 +264,13 @@ class ConsoleIT {
         nodes.start(1);
         browser.open(nodes.api(1).url() + "/console/");
         enter(SECRET);
-        browser.awaitText("No trouble found, but this may be incomplete");
-        browser.awaitText("n3: It cannot be reached");
+        browser.awaitText("No problems found, but the data may be incomplete");
+        browser.awaitText("n3: The node is unreachable");
+        browser.awaitText("Partial data: the charts omit the transactions led by n2, n3.");
 
         nodes.stop(1);
 
-        browser.awaitText("How it is now is not known");
-        assertThat(browser.text()).contains("What you see is", "Other coordinators: n2 n3");
+        browser.awaitText("The current status is unknown");
+        assertThat(browser.text()).contains("Last updated", "Other coordinators: n2 n3");
     }
 }

@@ -18,7 +18,7 @@ import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.test.context.TestConstructor;
 
-/** The files of the console, at a node that has a secret. */
+/** Tests how a node that requires a secret serves the console's files. */
 @SpringBootTest(
         classes = FakeCoordinator.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
@@ -67,6 +67,16 @@ class ConsoleTest {
         hasStrictHeaders(reply);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"uPlot.esm.js", "uPlot.min.css"})
+    void servesTheChartLibraryLikeTheOtherFiles(String file) {
+        Api.Reply reply = api.get("/console/uplot/" + file).expect(200);
+
+        assertThat(reply.header("Content-Type").orElseThrow())
+                .startsWith(TYPES.get(file.substring(file.lastIndexOf('.') + 1)));
+        hasStrictHeaders(reply);
+    }
+
     @Test
     void theAddressAloneLeadsToThePage() {
         assertThat(api.get("/console").expect(302).header("Location")).contains("console/");
@@ -90,7 +100,7 @@ class ConsoleTest {
         assertThat(api.get(path).status()).isBetween(400, 404);
     }
 
-    /** It has to work where nothing else can be reached, and must tell nobody else what it shows. */
+    /** The console must work without internet access and must not leak data to other hosts. */
     @ParameterizedTest
     @MethodSource("files")
     void noFileNamesAnotherHost(String file) throws IOException {
@@ -99,7 +109,7 @@ class ConsoleTest {
         }
     }
 
-    /** Names, labels, errors and reasons are texts of users. */
+    /** Names, labels, errors and reasons are user input. */
     @ParameterizedTest
     @MethodSource("files")
     void nothingIsInsertedAsHtml(String file) throws IOException {

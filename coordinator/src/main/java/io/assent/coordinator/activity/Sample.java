@@ -32,7 +32,8 @@ record Sample(
                 .mapToLong(counter -> (long) counter.count())
                 .sum();
         Map<String, Long> aborted = new HashMap<>();
-        for (Counter counter : meters.find(TRANSACTIONS).tag("outcome", "aborted").counters()) {
+        for (Counter counter :
+                meters.find(TRANSACTIONS).tag("outcome", "aborted").counters()) {
             String reason = Objects.requireNonNullElse(counter.getId().getTag("reason"), NO_REASON);
             aborted.merge(reason, (long) counter.count(), Long::sum);
         }

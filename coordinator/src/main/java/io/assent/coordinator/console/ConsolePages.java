@@ -13,10 +13,11 @@ import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.ResourceHandlerRegistry;
 import org.springframework.web.servlet.config.annotation.ViewControllerRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
+import org.webjars.WebJarVersionLocator;
 
 /**
- * Serves the console's static files from the classpath under {@code /console/}. Security headers prevent the browser
- * from loading or running anything else.
+ * Serves the console's static files from the classpath under {@code /console/}, and the chart library from its WebJar
+ * under {@code /console/uplot/}. Security headers prevent the browser from loading or running anything else.
  */
 @Controller
 final class ConsolePages implements HandlerInterceptor, WebMvcConfigurer {
@@ -59,6 +60,12 @@ final class ConsolePages implements HandlerInterceptor, WebMvcConfigurer {
         registry.addResourceHandler(ALL)
                 .addResourceLocations("classpath:/console/")
                 .setCacheControl(CacheControl.noCache());
+        String chartLibrary = new WebJarVersionLocator().fullPath("uplot", "dist/");
+        if (chartLibrary != null) {
+            registry.addResourceHandler("/console/uplot/**")
+                    .addResourceLocations("classpath:/" + chartLibrary)
+                    .setCacheControl(CacheControl.noCache());
+        }
     }
 
     @Override

@@ -1,0 +1,93 @@
+/** Components that several pages share. */
+
+import { h } from "./dom.js";
+import { isResolvable } from "./resolution.js";
+
+/** Each tone has an icon, so that it does not depend on colour alone. */
+const ICONS = { good: "✓", bad: "✕", warn: "!", neutral: "·" };
+
+const TONES = {
+  UP: "good",
+  DOWN: "bad",
+  SLOW: "warn",
+  COMMITTED: "good",
+  ABORTED: "neutral",
+  LEADER: "good",
+  OPEN: "bad",
+  HALF_OPEN: "warn",
+};
+
+const ATTENTION_TITLES = {
+  WAITS_FOR_VOTE: "vote missing",
+  WAITS_FOR_ACK: "commit not acknowledged",
+  NO_QUORUM: "no coordinator quorum",
+  WAITS_FOR_ACCEPTORS: "no acceptor quorum",
+  HEURISTIC: "heuristic outcome",
+  FORGOTTEN_BY_PARTICIPANT: "no record of a committed transaction",
+  EXPIRED: "no record of an undecided transaction",
+  SLOW: "slow progress",
+};
+
+/** Renders a status with a colour and an icon. */
+export function renderBadge(text, tone = TONES[text] ?? "neutral") {
+  return h("span", { class: `badge ${tone}` }, h("span", { "aria-hidden": "true" }, ICONS[tone]), ` ${text}`);
+}
+
+export function formatCount(count, noun, plural = `${noun}s`) {
+  return `${count.toLocaleString("en")} ${count === 1 ? noun : plural}`;
+}
+
+/** Returns the title of an attention entry. A code from a later version is its own title. */
+export function formatAttention({ code, branch }) {
+  const title = ATTENTION_TITLES[code] ?? code;
+  return branch ? `${branch}: ${title}` : title[0].toUpperCase() + title.slice(1);
+}
+
+/** Renders [name, value] pairs as a description list, omitting those without a value. */
+export function renderProperties(pairs) {
+  return h(
+    "dl",
+    {},
+    pairs
+      .filter(([, value]) => value || value === 0)
+      .map(([name, value]) => h("div", { "data-key": name }, h("dt", {}, name), h("dd", {}, value))),
+  );
+}
+
+/** Renders the cause and the remedy. Where the remedy names the resolution route, it names the button instead. */
+export function renderCauseAndRemedy({ message, remedy }) {
+  return renderProperties([
+    ["Cause", message],
+    ["What to do", remedy.replace(/POST \/v1\/transactions\/\w+\/resolution/, "the “Resolve…” button")],
+  ]);
+}
+
+/** Formats labels in the syntax of the search filter. */
+export function formatLabels({ labels }) {
+  return Object.entries(labels ?? {})
+    .map(([name, value]) => `${name}:${value}`)
+    .join(" ");
+}
+
+export function renderResolveButton({ id, name }, branch) {
+  return h(
+    "button",
+    { type: "button", "data-action": "resolve", "data-transaction": id, "data-branch": branch },
+    "Resolve…",
+    h("span", { class: "visually-hidden" }, ` ${branch ?? ""} in ${name ?? "transaction"} ${id.slice(-8)}`),
+  );
+}
+
+/** Renders the Resolve button if an operator can resolve a branch of the transaction. */
+export function renderActions(transaction) {
+  return isResolvable(transaction) && renderResolveButton(transaction, transaction.attention.branch);
+}
+
+/** Renders a warning for a failed request, or for each node that did not contribute to a response. */
+export function renderMissingData({ missing = [], failure }) {
+  return failure
+    ? h("p", { class: "notice warn" }, "This data could not be loaded. ", failure)
+    : missing.map(({ node, reason }) =>
+        h("p", { class: "notice warn", "data-key": `${node} ${reason}` }, `Data may be incomplete. ${node}: ${reason}`),
+      );
+}

@@ -1,0 +1,90 @@
+/** The table of transactions on the overview and the search page. */
+
+import { formatAttention, formatLabels, renderActions, renderBadge } from "./components.js";
+import { h } from "./dom.js";
+import { formatDuration, formatPreciseDuration, now, renderInstant } from "./time.js";
+
+const MAX_PARTICIPANTS = 4;
+
+/** @param showAttention whether to name the problem of each transaction that needs attention */
+export function renderTransactionTable(transactions, showAttention) {
+  const columns = [
+    ["Transaction", renderName],
+    ["State", transaction => renderState(transaction, showAttention)],
+    ["Participants", formatParticipants],
+    ["Started", ({ createdAt }) => (createdAt ? renderInstant(createdAt) : "unknown")],
+    ["Duration", formatElapsed],
+  ];
+  return h(
+    "table",
+    { class: "transactions" },
+    h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        columns.map(([title]) => h("th", { scope: "col" }, title)),
+        h("th", { scope: "col" }, h("span", { class: "visually-hidden" }, "Actions")),
+      ),
+    ),
+    h(
+      "tbody",
+      {},
+      transactions.map(transaction =>
+        h(
+          "tr",
+          { "data-key": transaction.id },
+          columns.map(([title, renderCell]) => h("td", { "data-label": title }, h("div", {}, renderCell(transaction)))),
+          h("td", {}, renderActions(transaction)),
+        ),
+      ),
+    ),
+  );
+}
+
+/** Shows only the end of the ID, because the IDs of one cluster share a prefix. */
+function renderName(transaction) {
+  const { id, name } = transaction;
+  return [
+    h(
+      "a",
+      { href: `#/transactions/${id}` },
+      name ?? "Transaction",
+      " ",
+      h("span", { class: "id", title: id }, `…${id.slice(-8)}`),
+    ),
+    h("div", { class: "secondary" }, formatLabels(transaction)),
+  ];
+}
+
+function renderState({ state, attention, reason }, showAttention) {
+  return [
+    renderBadge(state),
+    reason && h("div", { class: "secondary" }, [reason.code, reason.branch].filter(Boolean).join(" · ")),
+    showAttention && attention && h("div", {}, renderBadge(formatAttention(attention), "bad")),
+  ];
+}
+
+function formatParticipants({ branches }) {
+  const names = branches.slice(0, MAX_PARTICIPANTS).map(({ participant }) => participant);
+  const remaining = branches.length - names.length;
+  return (names.join(", ") || "–") + (remaining > 0 ? ` and ${remaining} more` : "");
+}
+
+/** Formats the time from begin to completion, or until now if the transaction is still in progress. */
+export function formatElapsed(transaction) {
+  const { createdAt, decidedAt, completedAt } = transaction;
+  if (!createdAt) {
+    return "unknown";
+  }
+  if (isInProgress(transaction)) {
+    return `${formatDuration(now() - Date.parse(createdAt))} so far`;
+  }
+  const end = completedAt ?? decidedAt;
+  return end ? formatPreciseDuration(Math.max(0, Date.parse(end) - Date.parse(createdAt))) : "unknown";
+}
+
+export function isInProgress({ state }) {
+  return state !== "COMMITTED" && state !== "ABORTED";
+}
