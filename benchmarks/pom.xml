@@ -30,23 +30,24 @@
             <groupId>io.assent</groupId>
             <artifactId>assent-launcher</artifactId>
         </dependency>
-        <!-- Not for its classes: it is built before what measures it, and brings the no-op participants their Tomcat. -->
+        <!-- Orders the build and provides Tomcat for the no-op participants. -->
         <dependency>
             <groupId>io.assent</groupId>
             <artifactId>assent-coordinator</artifactId>
         </dependency>
-        <!-- Transactions as services make them. -->
+        <!-- Used to run transactions the way applications do. -->
         <dependency>
             <groupId>io.assent</groupId>
             <artifactId>assent-participant-sdk</artifactId>
         </dependency>
-        <!-- What the sample bank is given while it is measured compiles against it; in its process the bank brings this. -->
+        <!-- Needed to compile the benchmark's additions to the sample bank. The bank provides it at runtime. -->
         <dependency>
             <groupId>io.assent</groupId>
             <artifactId>assent-sample-bank</artifactId>
             <scope>provided</scope>
         </dependency>
-        <!-- The client of the load generator: a fraction of the JDK client's cost, which would be measured too. -->
+        <!-- The load generator's HTTP client. It uses far less CPU than the JDK client, which would distort the
+             results. -->
         <dependency>
             <groupId>org.apache.httpcomponents.client5</groupId>
             <artifactId>httpclient5</artifactId>
@@ -98,7 +99,7 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-shade-plugin</artifactId>
                 <configuration>
-                    <!-- JMH starts further processes on this jar's class path, so nested jars would not do. -->
+                    <!-- JMH forks JVMs with this jar as their class path, so it cannot contain nested jars. -->
                     <finalName>benchmarks</finalName>
                     <skip>${benchmarks.skipJar}</skip>
                     <createDependencyReducedPom>false</createDependencyReducedPom>
@@ -149,7 +150,7 @@
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-dependency-plugin</artifactId>
                         <executions>
-                            <!-- Names the path of Mockito's jar for the agent below. -->
+                            <!-- Exposes the path of the Mockito jar as a property for the agent below. -->
                             <execution>
                                 <id>path-of-the-test-agent</id>
                                 <phase>process-test-classes</phase>

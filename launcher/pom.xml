@@ -47,8 +47,9 @@
             </dependencies>
         </profile>
         <profile>
-            <!-- Checks the format of all modules. See this profile in the root project. The check runs here because
-                 this module is built beside the protocol module, while nothing can be built beside the root project. -->
+            <!-- Checks the formatting of all modules; see the same profile in the root project. The check runs here
+                 because this module builds in parallel with the protocol module, whereas nothing builds in parallel
+                 with the root project. -->
             <id>maven-runs-on-an-older-jdk</id>
             <activation>
                 <jdk>(,21)</jdk>

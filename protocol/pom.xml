@@ -57,7 +57,7 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <executions>
-                    <!-- The simulator and the house rules are reused by the tests of other modules. -->
+                    <!-- The tests of other modules reuse the simulator and the architecture rules. -->
                     <execution>
                         <id>test-jar</id>
                         <goals>
@@ -84,7 +84,7 @@
                     <artifactId>junit-jupiter</artifactId>
                     <scope>test</scope>
                 </dependency>
-                <!-- A test runs the tests of the roles, to see what they visit. -->
+                <!-- One test launches the role tests to record the transitions that they cover. -->
                 <dependency>
                     <groupId>org.junit.platform</groupId>
                     <artifactId>junit-platform-launcher</artifactId>
@@ -100,7 +100,7 @@
                     <artifactId>archunit-junit5</artifactId>
                     <scope>test</scope>
                 </dependency>
-                <!-- ArchUnit logs; the tests print only what they mean to. -->
+                <!-- Suppresses ArchUnit's log output. -->
                 <dependency>
                     <groupId>org.slf4j</groupId>
                     <artifactId>slf4j-nop</artifactId>

@@ -34,7 +34,7 @@
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter-actuator</artifactId>
         </dependency>
-        <!-- Shows the metrics of the bank, and of the SDK in it, to Prometheus. -->
+        <!-- Exposes the metrics of the bank and the SDK to Prometheus. -->
         <dependency>
             <groupId>io.micrometer</groupId>
             <artifactId>micrometer-registry-prometheus</artifactId>
@@ -76,14 +76,15 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <executions>
-                    <!-- The plain jar is what other modules compile against; the executable one takes its place in target. -->
+                    <!-- Other modules compile against the plain jar. The executable jar replaces it in the target
+                         directory. -->
                     <execution>
                         <id>default-jar</id>
                         <configuration>
                             <outputDirectory>${project.build.directory}/plain</outputDirectory>
                         </configuration>
                     </execution>
-                    <!-- Named points at which tests let a bank die: never part of the product. -->
+                    <!-- Packages the crash points separately. They are for tests only. -->
                     <execution>
                         <id>crash-points</id>
                         <phase>package</phase>

@@ -28,8 +28,8 @@
                 <configuration>
                     <!-- The servers log to files. These tests print only their sample of the crash points. -->
                     <redirectTestOutputToFile>false</redirectTestOutputToFile>
-                    <!-- A cluster test waits for elections and timeouts much of the time, so two run side by side.
-                         This order starts the long ones, in the package "failure", first. -->
+                    <!-- Cluster tests mostly wait for elections and timeouts, so two run in parallel. This order starts
+                         the long tests in the "failure" package first. -->
                     <forkCount>2</forkCount>
                     <runOrder>reversealphabetical</runOrder>
                 </configuration>

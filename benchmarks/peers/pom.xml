@@ -3,8 +3,8 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
     <modelVersion>4.0.0</modelVersion>
 
-    <!-- Other coordinators, to measure Assent beside them. No module of the build: benchmarks/run builds it when it is
-         needed, so nothing of it reaches the product. -->
+    <!-- Other coordinators to compare Assent with. This project is not a module of the main build, so its dependencies
+         never reach the product. benchmarks/run builds it on demand. -->
     <groupId>io.assent</groupId>
     <artifactId>assent-benchmarks-peers</artifactId>
     <version>0.1.0-SNAPSHOT</version>
@@ -33,14 +33,14 @@
             <artifactId>jboss-logging</artifactId>
             <version>3.6.1.Final</version>
         </dependency>
-        <!-- The journal is its fastest store that forces what it writes to the disk. -->
+        <!-- The journal is Narayana's fastest store that syncs its writes to disk. -->
         <dependency>
             <groupId>org.apache.activemq</groupId>
             <artifactId>artemis-journal</artifactId>
             <version>2.41.0</version>
         </dependency>
 
-        <!-- REST-AT and the server around it. -->
+        <!-- REST-AT and the server that hosts it. -->
         <dependency>
             <groupId>org.jboss.narayana.rts</groupId>
             <artifactId>restat-api</artifactId>
@@ -92,7 +92,7 @@
             <version>3.0.3</version>
         </dependency>
 
-        <!-- The drivers that the sample bank has. -->
+        <!-- The same JDBC drivers as in the sample bank. -->
         <dependency>
             <groupId>com.h2database</groupId>
             <artifactId>h2</artifactId>
@@ -135,7 +135,7 @@
                             <outputDirectory>${project.build.directory}/lib</outputDirectory>
                         </configuration>
                     </execution>
-                    <!-- With which the journal writes by libaio, where the system has that. -->
+                    <!-- The native library that lets the journal use libaio where it is available. -->
                     <execution>
                         <id>native-part-of-the-journal</id>
                         <phase>process-classes</phase>

@@ -2,10 +2,10 @@
 <!DOCTYPE module PUBLIC "-//Checkstyle//DTD Checkstyle Configuration 1.3//EN"
         "https://checkstyle.org/dtds/configuration_1_3.dtd">
 <!--
-    Sizes that fit a screen and a mind, and a sentence for every package; everything else about form is the formatter's.
+    Enforces size limits and package documentation; the formatter handles all other style rules.
 
-    A limit gives way to a reason, never to a bare suppression. In the line above the method (for FileLength: in the
-    first line of the file):
+    To exceed a limit, add a justification on the line above the method (for FileLength, on the first line of the
+    file). Suppressions without a reason are not accepted:
 
         // Justification for MethodLength: the rule of phase 2b reads like the paper only in one piece.
 -->
@@ -28,7 +28,7 @@
             <property name="max" value="60"/>
         </module>
         <module name="ParameterNumber">
-            <!-- A record's header is not a parameter list: its components have names at every use. -->
+            <!-- Record components are exempt, because they are accessed by name. -->
             <property name="tokens" value="METHOD_DEF, CTOR_DEF"/>
             <property name="max" value="6"/>
             <property name="ignoreOverriddenMethods" value="true"/>

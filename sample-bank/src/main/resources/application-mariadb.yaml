@@ -1,10 +1,10 @@
-# A bank on MariaDB: spring.datasource.url, username and password say where.
+# Runs the bank on MariaDB. Override spring.datasource.url, username and password for your server.
 spring:
   datasource:
     url: jdbc:mariadb://127.0.0.1:3306/bank
   jpa:
     properties:
-      # MariaDB has a type for UUIDs from 10.7 on only.
+      # MariaDB has no UUID type before 10.7.
       hibernate.type.preferred_uuid_jdbc_type: CHAR
   sql:
     init:

@@ -1,4 +1,4 @@
-# Defaults of a bank on loopback. What it needs: assent.participant.id and assent.coordinators.
+# Defaults for a bank on the loopback interface. You must set assent.participant.id and assent.coordinators.
 spring:
   application:
     name: ${assent.participant.id:assent-bank}

@@ -1,4 +1,4 @@
--- The tables of schema.sql, in which MariaDB tells the ids a and A apart.
+-- The tables of schema.sql, with a binary collation so that MariaDB compares IDs case-sensitively.
 create table if not exists account (
     id varchar(64) primary key,
     opening_balance numeric(15, 2) not null,
@@ -6,7 +6,7 @@ create table if not exists account (
     constraint balance_is_never_below_zero check (balance >= 0)
 ) engine = InnoDB character set ascii collate ascii_bin;
 
--- One row for each effect: never changed, never deleted.
+-- Append-only: one row for each debit or credit.
 create table if not exists ledger (
     effect_id char(36) primary key,
     transaction_id varchar(40) not null,

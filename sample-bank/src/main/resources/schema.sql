@@ -1,5 +1,5 @@
--- Runs at every start, also while branches are prepared that hold locks on these tables until the bank has started: so nothing
--- here may wait for an existing table, as "create index if not exists" does on PostgreSQL.
+-- Runs at every startup. Prepared branches may hold locks on these tables until the bank has started, so no statement
+-- here may wait for a lock on an existing table. On PostgreSQL, "create index if not exists" does.
 create table if not exists account (
     id varchar(64) primary key,
     opening_balance numeric(15, 2) not null,
@@ -7,7 +7,7 @@ create table if not exists account (
     constraint balance_is_never_below_zero check (balance >= 0)
 );
 
--- One row for each effect: never changed, never deleted.
+-- Append-only: one row for each debit or credit.
 create table if not exists ledger (
     effect_id uuid primary key,
     transaction_id varchar(40) not null,

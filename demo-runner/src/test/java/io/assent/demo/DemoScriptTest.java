@@ -27,8 +27,8 @@ class DemoScriptTest {
                 "--database oracle|--database: 'oracle' is not one of: h2 postgres mariadb",
                 "--database postgres+|--database: '' is not one of",
                 "--database=h2+h2+h2|--database: 'h2+h2' is not one of",
-                "--exit=now|There is no option '--exit=now'",
-                "exit|There is no option 'exit'"
+                "--exit=now|Unknown option '--exit=now'",
+                "exit|Unknown option 'exit'"
             })
     void demoScriptReportsTheInvalidOption(String options, String reason) {
         Command.Result demo = run("../demo", options.split(" "));

@@ -19,13 +19,13 @@ import org.springframework.web.context.request.WebRequest;
 import org.springframework.web.method.annotation.HandlerMethodValidationException;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
 
-/** Answers wrong requests with problem details that name every field that is wrong. */
+/** Converts validation failures to problem details that list every invalid field. */
 @RestControllerAdvice
 class BadInputAdvice extends ResponseEntityExceptionHandler {
 
     private static final URI INVALID = URI.create("urn:assent:bank:invalid-request");
 
-    /** A field that is wrong, and what is wrong with it. */
+    /** An invalid field and its validation message. */
     record WrongField(String field, @Nullable String message) {}
 
     @Override
@@ -48,7 +48,7 @@ class BadInputAdvice extends ResponseEntityExceptionHandler {
 
     private static ProblemDetail wrong(ProblemDetail problem, List<WrongField> fields) {
         problem.setType(INVALID);
-        problem.setDetail("Correct the fields that errors names, and send the request again");
+        problem.setDetail("The request is invalid. Correct the fields listed in 'errors' and retry.");
         problem.setProperty("errors", fields);
         return problem;
     }

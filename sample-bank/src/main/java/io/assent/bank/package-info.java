@@ -1,4 +1,4 @@
-/** A bank as a service: its own accounts in its own database, and transfers between banks. */
+/** A sample bank service that keeps accounts in its own database and transfers money between banks. */
 @NullMarked
 package io.assent.bank;
 

@@ -6,7 +6,7 @@ import jakarta.persistence.Id;
 import jakarta.persistence.Table;
 import java.math.BigDecimal;
 
-/** An account. Its balance is its opening balance and the sum of its ledger entries, and never below zero. */
+/** A bank account. Its balance is the opening balance plus the sum of its ledger entries and is never negative. */
 @Entity
 @Table(name = "account")
 class Account {
@@ -19,7 +19,7 @@ class Account {
 
     private BigDecimal balance;
 
-    /** For JPA only, which sets the fields afterwards. */
+    /** Required by JPA, which populates the fields after construction. */
     @SuppressWarnings("NullAway.Init")
     protected Account() {}
 

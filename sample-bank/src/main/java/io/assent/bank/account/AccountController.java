@@ -21,12 +21,12 @@ import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The accounts over REST. */
+/** REST endpoints that open, read, debit and credit accounts. */
 @RestController
 @RequestMapping("/accounts")
 class AccountController {
 
-    /** On a call that moves money: the caller's own name for the call; it is kept in the ledger. */
+    /** Optional header that identifies a debit or credit request. Its value is stored in the ledger entry. */
     static final String CALL_ID = "Call-Id";
 
     private static final String ACCOUNT = "[A-Za-z0-9._-]{1,64}";

@@ -5,7 +5,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.ErrorResponseException;
 
-/** An account cannot do what was asked; the answer is a problem that says why. */
+/** Thrown when an account operation is rejected. Spring MVC renders it as a problem details response. */
 public final class AccountException extends ErrorResponseException {
 
     private AccountException(HttpStatus status, String type, String title, String detail) {
@@ -23,8 +23,8 @@ public final class AccountException extends ErrorResponseException {
         return new AccountException(
                 HttpStatus.NOT_FOUND,
                 "unknown-account",
-                "No such account",
-                "This bank has no account " + id + ": open it with PUT /accounts/" + id);
+                "Account not found",
+                "Account " + id + " does not exist. Open it with PUT /accounts/" + id);
     }
 
     static AccountException tooLittle(String id) {
@@ -32,14 +32,14 @@ public final class AccountException extends ErrorResponseException {
                 HttpStatus.UNPROCESSABLE_CONTENT,
                 "insufficient-funds",
                 "Insufficient funds",
-                "The account " + id + " would fall below zero: move less, or put money onto it first");
+                "Account " + id + " has insufficient funds. Reduce the amount or credit the account first.");
     }
 
     static AccountException exists(String id) {
         return new AccountException(
                 HttpStatus.CONFLICT,
                 "account-exists",
-                "The account exists",
-                "The account " + id + " was opened with another balance: move money with POST /transfers");
+                "Account already exists",
+                "Account " + id + " was opened with a different balance. Use POST /transfers to move money.");
     }
 }

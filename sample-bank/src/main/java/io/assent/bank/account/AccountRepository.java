@@ -5,14 +5,14 @@ import org.springframework.data.jpa.repository.JpaRepository;
 import org.springframework.data.jpa.repository.Modifying;
 import org.springframework.data.jpa.repository.Query;
 
-/** The accounts of this bank. */
 interface AccountRepository extends JpaRepository<Account, String> {
 
     /**
-     * Adds to the balance unless it would fall below zero; one statement, so that it needs no lock of its own before.
+     * Adds an amount to the balance unless the result would be negative. The check and the update are one statement, so
+     * the row does not have to be locked first.
      *
-     * @param amount may be negative
-     * @return how many accounts changed: 1, or 0 when there is no such account or too little on it
+     * @param amount the amount to add, negative for a debit
+     * @return 1 if the account was updated, or 0 if it does not exist or has insufficient funds
      */
     @Modifying(flushAutomatically = true, clearAutomatically = true)
     @Query("update Account a set a.balance = a.balance + :amount where a.id = :id and a.balance + :amount >= 0")

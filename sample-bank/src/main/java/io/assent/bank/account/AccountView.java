@@ -3,10 +3,10 @@ package io.assent.bank.account;
 import java.math.BigDecimal;
 
 /**
- * An account as the API shows it.
+ * The REST representation of an account.
  *
- * @param id its id
- * @param balance two places after the point, never below zero
+ * @param id the account ID
+ * @param balance the balance, with at most two decimal places; never negative
  */
 public record AccountView(String id, BigDecimal balance) {
 

@@ -11,7 +11,7 @@ import org.springframework.data.domain.Sort;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
-/** What can be done with accounts. Money moves in the caller's distributed transaction only. */
+/** Account operations. A debit or credit must run in the caller's distributed transaction. */
 @Service
 class Accounts {
 
@@ -26,17 +26,17 @@ class Accounts {
     }
 
     /**
-     * Whether an account was opened.
+     * The result of opening an account.
      *
      * @param account the account
-     * @param isNew false when it had been opened before, with the same balance
+     * @param isNew false if the account already existed with the same opening balance
      */
     record Opened(AccountView account, boolean isNew) {}
 
     /**
-     * Opens an account; the same again changes nothing.
+     * Opens an account. This operation is idempotent. Without a distributed transaction, it runs in a local one.
      *
-     * @throws AccountException when it was opened with another balance
+     * @throws AccountException if the account exists with a different opening balance
      */
     @Branch(outside = BranchOutside.LOCAL)
     Opened open(String id, BigDecimal balance) {
@@ -51,16 +51,16 @@ class Accounts {
     }
 
     /**
-     * The account.
+     * Returns the account with the given ID.
      *
-     * @throws AccountException when there is none
+     * @throws AccountException if the account does not exist
      */
     @Transactional(readOnly = true)
     AccountView get(String id) {
         return accounts.findById(id).map(AccountView::of).orElseThrow(() -> AccountException.unknown(id));
     }
 
-    /** The first 1,000 accounts by id. */
+    /** Returns the first 1,000 accounts, ordered by ID. */
     @Transactional(readOnly = true)
     List<AccountView> list() {
         return accounts.findAll(PageRequest.of(0, PAGE, Sort.by("id"))).stream()
@@ -69,11 +69,11 @@ class Accounts {
     }
 
     /**
-     * Moves money onto an account or away from it, in the caller's transaction.
+     * Credits or debits an account as a branch of the caller's distributed transaction.
      *
-     * @param amount positive or negative
-     * @param callId which call this is the effect of
-     * @throws AccountException when there is no such account, or too little on it
+     * @param amount positive for a credit, negative for a debit
+     * @param callId the request ID to store in the ledger entry
+     * @throws AccountException if the account does not exist or has insufficient funds
      */
     @Branch
     AccountView move(String id, BigDecimal amount, String callId) {
@@ -81,7 +81,7 @@ class Accounts {
             throw accounts.existsById(id) ? AccountException.tooLittle(id) : AccountException.unknown(id);
         }
         TransactionContext transaction =
-                Objects.requireNonNull(TransactionContext.current(), "@Branch has a transaction");
+                Objects.requireNonNull(TransactionContext.current(), "@Branch requires a transaction");
         ledger.save(new LedgerEntry(transaction.id().toString(), callId, id, amount));
         return get(id);
     }

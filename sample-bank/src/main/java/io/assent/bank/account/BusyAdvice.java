@@ -9,7 +9,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
-/** Answers calls that did not get an account in time, because another transaction holds it. */
+/** Responds with 503 to transient database failures, such as a lock timeout on an account. */
 @RestControllerAdvice
 class BusyAdvice {
 
@@ -17,7 +17,7 @@ class BusyAdvice {
     ResponseEntity<ProblemDetail> busy(TransientDataAccessException busy) {
         ProblemDetail problem = ProblemDetail.forStatusAndDetail(
                 HttpStatus.SERVICE_UNAVAILABLE,
-                "Another transaction holds the account: nothing was moved, try again in a new transaction");
+                "The account is locked by another transaction; nothing was moved. Retry in a new transaction.");
         problem.setType(URI.create("urn:assent:bank:account-busy"));
         problem.setTitle("The account is busy");
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)

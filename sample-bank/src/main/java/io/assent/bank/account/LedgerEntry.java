@@ -10,7 +10,7 @@ import java.math.BigDecimal;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One effect of one call on one account, never changed: what happened can be told from the ledger alone. */
+/** An immutable record of one debit or credit. The ledger alone is enough to audit every transfer. */
 @Entity
 @Table(name = "ledger")
 class LedgerEntry {
@@ -32,7 +32,7 @@ class LedgerEntry {
     @Column(name = "amount")
     private BigDecimal amount;
 
-    /** For JPA only, which sets the fields afterwards. */
+    /** Required by JPA, which populates the fields after construction. */
     @SuppressWarnings("NullAway.Init")
     protected LedgerEntry() {}
 

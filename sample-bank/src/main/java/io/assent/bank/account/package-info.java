@@ -1,4 +1,4 @@
-/** Accounts and the ledger of what moved on them, the work that takes part in transactions. */
+/** Accounts and their ledger: the participant side of a transfer. */
 @NullMarked
 package io.assent.bank.account;
 

@@ -8,7 +8,7 @@ import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.stereotype.Component;
 
-/** The transactions whose branches are prepared here, as the database itself lists them. */
+/** Lists the transactions that have a prepared branch in this bank, as reported by the database. */
 @Component
 @Endpoint(id = "prepared")
 class PreparedEndpoint {
@@ -19,7 +19,7 @@ class PreparedEndpoint {
         this.resources = resources;
     }
 
-    /** What the endpoint answers: transaction ids, sorted. */
+    /** The response body, with the transaction IDs in sorted order. */
     record Prepared(List<String> transactions) {}
 
     @ReadOperation

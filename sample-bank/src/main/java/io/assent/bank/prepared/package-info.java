@@ -1,4 +1,4 @@
-/** Shows an operator, and the demonstration, what is prepared in the bank's database and waits for its outcome. */
+/** An Actuator endpoint that shows operators and the demo which branches are prepared and awaiting an outcome. */
 @NullMarked
 package io.assent.bank.prepared;
 

@@ -3,9 +3,9 @@ package io.assent.bank.transfer;
 import io.assent.protocol.Outcome;
 
 /**
- * A transfer that was made.
+ * The response to a committed transfer.
  *
- * @param transaction id of its transaction
- * @param outcome always COMMITTED: every other end is a problem
+ * @param transaction the transaction ID
+ * @param outcome always {@code COMMITTED}; any other result is reported as problem details
  */
 record Receipt(String transaction, Outcome outcome) {}

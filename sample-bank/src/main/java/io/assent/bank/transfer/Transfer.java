@@ -11,12 +11,12 @@ import java.net.URI;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transfer as it is asked for.
+ * The body of a transfer request.
  *
- * @param from where the money comes from
- * @param to where it goes
- * @param amount more than nothing, two places after the point at most
- * @param protocol the commit protocol; null: TWO_PHASE
+ * @param from the account to debit
+ * @param to the account to credit
+ * @param amount a positive amount with at most two decimal places
+ * @param protocol the commit protocol, or null for {@code TWO_PHASE}
  */
 record Transfer(
         @NotNull @Valid Place from,
@@ -30,8 +30,8 @@ record Transfer(
     /**
      * An account at a bank.
      *
-     * @param bank base URL of the bank
-     * @param account id of the account
+     * @param bank the base URL of the bank
+     * @param account the account ID
      */
     record Place(
             @NotNull URI bank,

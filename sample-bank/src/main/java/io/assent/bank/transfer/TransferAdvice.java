@@ -22,8 +22,9 @@ import org.springframework.web.client.RestClientResponseException;
 import org.springframework.web.context.request.WebRequest;
 
 /**
- * Answers transfers that were not made with a problem that says whether to try again. It names the outcome where that is
- * known: a status alone proves nothing, as anybody between here and the client may answer 503 after the commit.
+ * Converts transfer failures to problem details that indicate whether a retry is safe. The {@code outcome} property is
+ * set only if the outcome is known. Clients must not infer it from the status code, because a proxy can respond with
+ * 503 after the transaction has committed.
  */
 @RestControllerAdvice
 class TransferAdvice {
@@ -44,7 +45,7 @@ class TransferAdvice {
                 "transfer-refused",
                 bank == null ? failure.getMessage() + "; nothing was moved" : bank.getDetail(),
                 failure.transaction().orElse(null));
-        // The work failed, so commit was never asked for.
+        // The callback failed, so commit was never requested.
         problem.setProperty(OUTCOME, Outcome.ABORTED);
         if (bank != null && bank.getType() != null) {
             problem.setType(bank.getType());
@@ -53,7 +54,7 @@ class TransferAdvice {
         return problem;
     }
 
-    /** A bank's own words are passed on, unless they are about a failure inside of it. */
+    /** Returns whether the response is a 4xx or 503 problem. Other server errors are not exposed to the client. */
     private static boolean saysWhatToDo(RestClientResponseException answer) {
         boolean words = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(
                 answer.getResponseHeaders() == null
@@ -69,7 +70,7 @@ class TransferAdvice {
         ProblemDetail problem = problem(
                 HttpStatus.CONFLICT,
                 "transfer-aborted",
-                aborted.getMessage() + "; nothing was moved, try again if it makes sense",
+                aborted.getMessage() + "; nothing was moved, so a retry is safe",
                 aborted.transaction());
         problem.setProperty(OUTCOME, Outcome.ABORTED);
         problem.setProperty("reason", aborted.reason());
@@ -100,13 +101,13 @@ class TransferAdvice {
 
     @ExceptionHandler
     ResponseEntity<ProblemDetail> unavailable(CoordinatorUnavailableException unavailable, WebRequest request) {
-        // Nothing was begun now, but an earlier request with the same key may have committed.
+        // This request began no transaction, but an earlier request with the same key may have committed.
         boolean keyed = request.getHeader("Idempotency-Key") != null;
         ProblemDetail problem = problem(
                 HttpStatus.SERVICE_UNAVAILABLE,
                 "coordinator-unavailable",
                 unavailable.getMessage()
-                        + (keyed ? "; try again with the same Idempotency-Key" : "; nothing was moved, try again"),
+                        + (keyed ? "; retry with the same Idempotency-Key" : "; nothing was moved, so a retry is safe"),
                 null);
         if (!keyed) {
             problem.setProperty(OUTCOME, Outcome.ABORTED);

@@ -12,7 +12,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The transfers over REST. */
+/** REST endpoint that starts a transfer. It accepts only bank URLs whose host is allowed. */
 @RestController
 class TransferController {
 
@@ -43,11 +43,11 @@ class TransferController {
                 || bank.getRawUserInfo() != null
                 || bank.getRawQuery() != null
                 || bank.getRawFragment() != null) {
-            throw refused(field + " is not the base URL of a bank, as http://127.0.0.1:8091 is");
+            throw refused(field + " must be the base URL of a bank, for example http://127.0.0.1:8091");
         }
         if (!properties.allowedHosts().contains(bank.getHost().toLowerCase(Locale.ROOT))) {
-            throw refused(field + ": this bank makes no transfers with the host " + bank.getHost()
-                    + "; bank.transfer.allowed-hosts names those that it knows");
+            throw refused(field + ": the host " + bank.getHost()
+                    + " is not allowed. Add it to bank.transfer.allowed-hosts.");
         }
     }
 

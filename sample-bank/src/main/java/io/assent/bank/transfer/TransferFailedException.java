@@ -6,19 +6,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.web.client.RestClientException;
 import org.springframework.web.client.RestClientResponseException;
 
-/** A bank refused its part of a transfer or could not be reached: the transaction aborts and nothing is moved. */
+/** Thrown when a bank rejects its debit or credit, or is unreachable. The transaction aborts and no money moves. */
 final class TransferFailedException extends RuntimeException {
 
     private final @Nullable TransactionId transaction;
 
     /**
-     * A transfer that failed.
+     * Creates an exception for a failed request to a bank.
      *
-     * @param transaction its transaction, or null when it had not begun
-     * @param cause what the call came to
+     * @param transaction the transaction ID, or null if the transaction had not begun
+     * @param cause the failure of the request
      */
     TransferFailedException(@Nullable TransactionId transaction, RestClientException cause) {
-        super("A bank did not do its part: " + cause.getMessage(), cause);
+        super("A request to a bank failed:" + cause.getMessage(), cause);
         this.transaction = transaction;
     }
 
@@ -26,7 +26,7 @@ final class TransferFailedException extends RuntimeException {
         return Optional.ofNullable(transaction);
     }
 
-    /** The bank's own answer; empty when it gave none. */
+    /** Returns the bank's error response, or empty if there was none. */
     Optional<RestClientResponseException> answer() {
         return getCause() instanceof RestClientResponseException answer ? Optional.of(answer) : Optional.empty();
     }

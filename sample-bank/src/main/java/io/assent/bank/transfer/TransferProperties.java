@@ -5,12 +5,12 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * How this bank makes transfers.
+ * Configuration properties for transfers.
  *
- * @param allowedHosts Hosts of the banks that transfers may name; a request must not be able to make this service call
- *     anything else.
- * @param prepareEarly Whether the last call to a bank asks it to prepare before it answers, which saves a message and a
- *     round trip at commit, and holds its locks prepared a little longer.
+ * @param allowedHosts Hosts of the banks that a transfer may name. Prevents a request from making this service call
+ *     arbitrary hosts.
+ * @param prepareEarly Whether the last request to each bank makes it prepare before it responds. Saves a message and a
+ *     round trip at commit, but the branch stays prepared slightly longer.
  */
 @ConfigurationProperties("bank.transfer")
 public record TransferProperties(

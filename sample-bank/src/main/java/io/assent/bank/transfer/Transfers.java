@@ -21,7 +21,10 @@ import org.springframework.stereotype.Service;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientException;
 
-/** Makes transfers: one transaction, one call to each bank. This bank may be one of them, or none. */
+/**
+ * Initiates transfers. Each transfer is one distributed transaction with a debit request and a credit request. This
+ * bank does not have to hold either account.
+ */
 @Service
 class Transfers {
 
@@ -37,15 +40,16 @@ class Transfers {
         this.prepareEarly = properties.prepareEarly();
     }
 
-    /** One call of a transfer. */
+    /** The debit or credit request of a transfer. */
     private record Step(URI bank, String account, String verb, BigDecimal amount) {}
 
     /**
-     * Makes the transfer.
+     * Executes a transfer and returns its receipt.
      *
      * @param key an idempotency key, or null. A retry with the same key returns the receipt of the first commit
-     * @throws TransferFailedException when a bank refused its part, or could not be reached; nothing was moved
-     * @throws org.springframework.transaction.TransactionException when the transaction did not commit, or nobody knows
+     * @throws TransferFailedException if a bank rejected its request or was unreachable; no money was moved
+     * @throws org.springframework.transaction.TransactionException if the transaction did not commit or its outcome is
+     *     unknown
      */
     Receipt make(Transfer transfer, @Nullable String key) {
         Protocol protocol = Objects.requireNonNullElse(transfer.protocol(), Protocol.TWO_PHASE);
@@ -71,7 +75,7 @@ class Transfers {
                 transfer.amount().stripTrailingZeros().toPlainString());
     }
 
-    /** Always the same order of accounts, so that two transfers in opposite directions do not wait for each other. */
+    /** Sorts the steps by bank and account, so that transfers in opposite directions cannot deadlock. */
     private static List<Step> inOrder(Transfer transfer) {
         return Stream.of(step(transfer.from(), "debit", transfer), step(transfer.to(), "credit", transfer))
                 .sorted(Comparator.comparing(Step::bank).thenComparing(Step::account))

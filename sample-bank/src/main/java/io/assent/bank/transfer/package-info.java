@@ -1,4 +1,4 @@
-/** Transfers of money from an account at one bank to an account at the same or another one. */
+/** Transfers between accounts at the same bank or at different banks: the initiator side of a transfer. */
 @NullMarked
 package io.assent.bank.transfer;
 

@@ -6,9 +6,8 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 
 /**
- * Halts the process, as kill -9 does, when it passes a point whose file exists in a directory. The file is deleted
- * first, so that the process does not die again at once when it comes back, and so that a test sees that the point was
- * hit.
+ * Halts the process, like kill -9, when it reaches a crash point whose marker file exists. The file is deleted first,
+ * so that the restarted process does not crash again and a test can see that the point was reached.
  */
 public final class CrashPoints {
 
@@ -16,12 +15,12 @@ public final class CrashPoints {
 
     private final Path directory;
 
-    /** Points are armed by files in this directory. */
+    /** Creates crash points that are armed by marker files in the given directory. */
     public CrashPoints(Path directory) {
         this.directory = directory;
     }
 
-    /** Passes a point before the step and one after it. */
+    /** Runs a step with one crash point before it and one after it. */
     <T> T around(String step, Supplier<T> work) {
         pass("before-" + step);
         T result = work.get();
@@ -29,7 +28,7 @@ public final class CrashPoints {
         return result;
     }
 
-    /** The process is at this point. */
+    /** Halts the process if the given crash point is armed. */
     public void pass(String point) {
         try {
             if (Files.deleteIfExists(directory.resolve(point))) {

@@ -14,9 +14,9 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 
 /**
- * Puts crash points around what a participant does: to its resource, to its facts, with the messages and calls that it
- * gets, and with what it asks the coordinators. They are armed by files in the directory that
- * {@code assent.test.crash-points} names; without it, in one beside the data directory.
+ * Adds crash points around a participant's resource, ledger, incoming messages and requests, and coordinator client.
+ * The marker files are in the directory set by {@code assent.test.crash-points}, by default one next to the data
+ * directory.
  */
 @AutoConfiguration
 public class CrashPointsAutoConfiguration {

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.util.List;
 import org.springframework.web.filter.OncePerRequestFilter;
 
-/** Passes a crash point before and after a call in a transaction, and when an answer has left, of a call or a message. */
+/**
+ * Adds crash points before and after a transactional request, and after the response to a request or message is sent.
+ */
 final class CrashingAnswers extends OncePerRequestFilter {
 
     static final String ANSWERED = CrashingAnswers.class.getName();

@@ -15,7 +15,7 @@ import java.net.URI;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A client of the coordinators that passes a crash point before and after each request that matters. */
+/** A coordinator client with crash points before and after the requests that affect a transaction. */
 final class CrashingCoordinators implements CoordinatorClient {
 
     private final CoordinatorClient client;

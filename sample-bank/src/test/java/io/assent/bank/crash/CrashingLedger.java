@@ -3,7 +3,7 @@ package io.assent.bank.crash;
 import io.assent.participant.Ledger;
 import io.assent.protocol.TransactionId;
 
-/** A ledger that passes a crash point before and after it learns something. */
+/** A ledger with crash points before and after it records a fact. */
 final class CrashingLedger implements Ledger {
 
     private final Ledger ledger;

@@ -13,8 +13,8 @@ import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
 
 /**
- * Messages that pass a crash point when they are received and when their replies are ready. What was answered is noted
- * for {@link CrashingAnswers}, which sees the replies leave.
+ * Adds crash points after messages are received and after their replies are computed. Records the replies for {@link
+ * CrashingAnswers}, which observes when they are sent.
  */
 final class CrashingMessages implements ParticipantMessages {
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** A resource whose branches pass a crash point before and after each step that changes it. */
+/** A resource with crash points before and after each step that changes a branch. */
 final class CrashingResource implements BranchResource {
 
     private final BranchResource resource;

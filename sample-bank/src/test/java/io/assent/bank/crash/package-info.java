@@ -1,4 +1,4 @@
-/** Named points at which a bank's process can be made to die; packed into a jar of their own, for tests only. */
+/** Named crash points for a bank process. They are packaged in a separate jar that only tests use. */
 @NullMarked
 package io.assent.bank.crash;
 

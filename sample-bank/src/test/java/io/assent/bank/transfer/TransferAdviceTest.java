@@ -20,7 +20,7 @@ import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.context.request.ServletWebRequest;
 
-/** An answer names an outcome only where it proves one. */
+/** Verifies that a problem response includes an outcome only if the outcome is certain. */
 class TransferAdviceTest {
 
     private static final TransactionId ID = TransactionId.issue(

@@ -1,4 +1,4 @@
-/** What a transfer's answer proves. */
+/** Tests for the error responses of transfers. */
 @NullMarked
 package io.assent.bank.transfer;
 
