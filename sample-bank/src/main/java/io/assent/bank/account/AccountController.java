@@ -29,8 +29,8 @@ class AccountController {
     /** Optional header that identifies a debit or credit request. Its value is stored in the ledger entry. */
     static final String CALL_ID = "Call-Id";
 
-    private static final String ACCOUNT = "[A-Za-z0-9._-]{1,64}";
-    private static final String CALL = "[A-Za-z0-9._-]{1,64}";
+    private static final String ACCOUNT_ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
+    private static final String CALL_ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
 
     private final Accounts accounts;
 
@@ -39,25 +39,25 @@ class AccountController {
     }
 
     /** Body of the request that opens an account. */
-    record Opening(
+    record OpenRequest(
             @NotNull @PositiveOrZero @Digits(integer = 13, fraction = 2)
             BigDecimal balance) {}
 
     /** Body of the requests that move money. */
-    record Movement(
+    record AmountRequest(
             @NotNull @DecimalMin("0.01") @Digits(integer = 13, fraction = 2)
             BigDecimal amount) {}
 
     @PutMapping("/{id}")
     ResponseEntity<AccountView> open(
-            @PathVariable @Pattern(regexp = ACCOUNT) String id, @Valid @RequestBody Opening opening) {
-        Accounts.Opened opened = accounts.open(id, opening.balance());
+            @PathVariable @Pattern(regexp = ACCOUNT_ID_PATTERN) String id, @Valid @RequestBody OpenRequest request) {
+        Accounts.Opened opened = accounts.open(id, request.balance());
         return ResponseEntity.status(opened.isNew() ? HttpStatus.CREATED : HttpStatus.OK)
                 .body(opened.account());
     }
 
     @GetMapping("/{id}")
-    AccountView get(@PathVariable @Pattern(regexp = ACCOUNT) String id) {
+    AccountView get(@PathVariable @Pattern(regexp = ACCOUNT_ID_PATTERN) String id) {
         return accounts.get(id);
     }
 
@@ -68,21 +68,21 @@ class AccountController {
 
     @PostMapping("/{id}/debit")
     AccountView debit(
-            @PathVariable @Pattern(regexp = ACCOUNT) String id,
-            @RequestHeader(name = CALL_ID, required = false) @Pattern(regexp = CALL) @Nullable String call,
-            @Valid @RequestBody Movement movement) {
-        return accounts.move(id, movement.amount().negate(), callId(call));
+            @PathVariable @Pattern(regexp = ACCOUNT_ID_PATTERN) String id,
+            @RequestHeader(name = CALL_ID, required = false) @Pattern(regexp = CALL_ID_PATTERN) @Nullable String call,
+            @Valid @RequestBody AmountRequest request) {
+        return accounts.move(id, request.amount().negate(), callIdOrRandom(call));
     }
 
     @PostMapping("/{id}/credit")
     AccountView credit(
-            @PathVariable @Pattern(regexp = ACCOUNT) String id,
-            @RequestHeader(name = CALL_ID, required = false) @Pattern(regexp = CALL) @Nullable String call,
-            @Valid @RequestBody Movement movement) {
-        return accounts.move(id, movement.amount(), callId(call));
+            @PathVariable @Pattern(regexp = ACCOUNT_ID_PATTERN) String id,
+            @RequestHeader(name = CALL_ID, required = false) @Pattern(regexp = CALL_ID_PATTERN) @Nullable String call,
+            @Valid @RequestBody AmountRequest request) {
+        return accounts.move(id, request.amount(), callIdOrRandom(call));
     }
 
-    private static String callId(@Nullable String given) {
-        return given == null ? UUID.randomUUID().toString() : given;
+    private static String callIdOrRandom(@Nullable String header) {
+        return header == null ? UUID.randomUUID().toString() : header;
     }
 }

@@ -19,7 +19,7 @@ public final class AccountException extends ErrorResponseException {
         return problem;
     }
 
-    static AccountException unknown(String id) {
+    static AccountException notFound(String id) {
         return new AccountException(
                 HttpStatus.NOT_FOUND,
                 "unknown-account",
@@ -27,7 +27,7 @@ public final class AccountException extends ErrorResponseException {
                 "Account " + id + " does not exist. Open it with PUT /accounts/" + id);
     }
 
-    static AccountException tooLittle(String id) {
+    static AccountException insufficientFunds(String id) {
         return new AccountException(
                 HttpStatus.UNPROCESSABLE_CONTENT,
                 "insufficient-funds",
@@ -35,7 +35,7 @@ public final class AccountException extends ErrorResponseException {
                 "Account " + id + " has insufficient funds. Reduce the amount or credit the account first.");
     }
 
-    static AccountException exists(String id) {
+    static AccountException alreadyExists(String id) {
         return new AccountException(
                 HttpStatus.CONFLICT,
                 "account-exists",

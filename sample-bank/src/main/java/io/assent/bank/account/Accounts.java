@@ -15,7 +15,7 @@ import org.springframework.transaction.annotation.Transactional;
 @Service
 class Accounts {
 
-    private static final int PAGE = 1_000;
+    private static final int MAX_LISTED = 1_000;
 
     private final AccountRepository accounts;
     private final LedgerRepository ledger;
@@ -40,14 +40,14 @@ class Accounts {
      */
     @Branch(outside = BranchOutside.LOCAL)
     Opened open(String id, BigDecimal balance) {
-        Account known = accounts.findById(id).orElse(null);
-        if (known == null) {
+        Account existing = accounts.findById(id).orElse(null);
+        if (existing == null) {
             return new Opened(AccountView.of(accounts.save(new Account(id, balance))), true);
         }
-        if (known.openingBalance().compareTo(balance) != 0) {
-            throw AccountException.exists(id);
+        if (existing.openingBalance().compareTo(balance) != 0) {
+            throw AccountException.alreadyExists(id);
         }
-        return new Opened(AccountView.of(known), false);
+        return new Opened(AccountView.of(existing), false);
     }
 
     /**
@@ -57,13 +57,13 @@ class Accounts {
      */
     @Transactional(readOnly = true)
     AccountView get(String id) {
-        return accounts.findById(id).map(AccountView::of).orElseThrow(() -> AccountException.unknown(id));
+        return accounts.findById(id).map(AccountView::of).orElseThrow(() -> AccountException.notFound(id));
     }
 
     /** Returns the first 1,000 accounts, ordered by ID. */
     @Transactional(readOnly = true)
     List<AccountView> list() {
-        return accounts.findAll(PageRequest.of(0, PAGE, Sort.by("id"))).stream()
+        return accounts.findAll(PageRequest.of(0, MAX_LISTED, Sort.by("id"))).stream()
                 .map(AccountView::of)
                 .toList();
     }
@@ -78,7 +78,7 @@ class Accounts {
     @Branch
     AccountView move(String id, BigDecimal amount, String callId) {
         if (accounts.add(id, amount) == 0) {
-            throw accounts.existsById(id) ? AccountException.tooLittle(id) : AccountException.unknown(id);
+            throw accounts.existsById(id) ? AccountException.insufficientFunds(id) : AccountException.notFound(id);
         }
         TransactionContext transaction =
                 Objects.requireNonNull(TransactionContext.current(), "@Branch requires a transaction");

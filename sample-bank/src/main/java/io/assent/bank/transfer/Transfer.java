@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param protocol the commit protocol, or null for {@code TWO_PHASE}
  */
 record Transfer(
-        @NotNull @Valid Place from,
-        @NotNull @Valid Place to,
+        @NotNull @Valid BankAccount from,
+        @NotNull @Valid BankAccount to,
 
         @NotNull @DecimalMin("0.01") @Digits(integer = 13, fraction = 2)
         BigDecimal amount,
@@ -33,7 +33,7 @@ record Transfer(
      * @param bank the base URL of the bank
      * @param account the account ID
      */
-    record Place(
+    record BankAccount(
             @NotNull URI bank,
 
             @NotNull @Pattern(regexp = "[A-Za-z0-9._-]{1,64}")

@@ -33,36 +33,36 @@ class TransferAdvice {
 
     @ExceptionHandler
     ProblemDetail failed(TransferFailedException failure) {
-        ProblemDetail bank = failure.answer()
-                .filter(TransferAdvice::saysWhatToDo)
-                .map(answer -> answer.getResponseBodyAs(ProblemDetail.class))
+        ProblemDetail bankProblem = failure.response()
+                .filter(TransferAdvice::isClientFacingProblem)
+                .map(response -> response.getResponseBodyAs(ProblemDetail.class))
                 .orElse(null);
-        HttpStatusCode status = bank == null
+        HttpStatusCode status = bankProblem == null
                 ? HttpStatus.BAD_GATEWAY
-                : failure.answer().orElseThrow().getStatusCode();
+                : failure.response().orElseThrow().getStatusCode();
         ProblemDetail problem = problem(
                 status,
                 "transfer-refused",
-                bank == null ? failure.getMessage() + "; nothing was moved" : bank.getDetail(),
+                bankProblem == null ? failure.getMessage() + "; nothing was moved" : bankProblem.getDetail(),
                 failure.transaction().orElse(null));
         // The callback failed, so commit was never requested.
         problem.setProperty(OUTCOME, Outcome.ABORTED);
-        if (bank != null && bank.getType() != null) {
-            problem.setType(bank.getType());
-            problem.setTitle(bank.getTitle());
+        if (bankProblem != null && bankProblem.getType() != null) {
+            problem.setType(bankProblem.getType());
+            problem.setTitle(bankProblem.getTitle());
         }
         return problem;
     }
 
     /** Returns whether the response is a 4xx or 503 problem. Other server errors are not exposed to the client. */
-    private static boolean saysWhatToDo(RestClientResponseException answer) {
-        boolean words = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(
-                answer.getResponseHeaders() == null
+    private static boolean isClientFacingProblem(RestClientResponseException response) {
+        boolean isProblem = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(
+                response.getResponseHeaders() == null
                         ? null
-                        : answer.getResponseHeaders().getContentType());
-        return words
-                && (answer.getStatusCode().is4xxClientError()
-                        || answer.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE));
+                        : response.getResponseHeaders().getContentType());
+        return isProblem
+                && (response.getStatusCode().is4xxClientError()
+                        || response.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE));
     }
 
     @ExceptionHandler
@@ -83,9 +83,9 @@ class TransferAdvice {
     }
 
     @ExceptionHandler
-    ProblemDetail refused(CoordinatorRefusedException refused) {
-        if (refused.type().orElse(null) != ProblemType.IDEMPOTENCY_CONFLICT) {
-            throw refused;
+    ProblemDetail rejected(CoordinatorRefusedException exception) {
+        if (exception.type().orElse(null) != ProblemType.IDEMPOTENCY_CONFLICT) {
+            throw exception;
         }
         return problem(
                 HttpStatus.UNPROCESSABLE_CONTENT,
@@ -102,14 +102,14 @@ class TransferAdvice {
     @ExceptionHandler
     ResponseEntity<ProblemDetail> unavailable(CoordinatorUnavailableException unavailable, WebRequest request) {
         // This request began no transaction, but an earlier request with the same key may have committed.
-        boolean keyed = request.getHeader("Idempotency-Key") != null;
+        boolean hasKey = request.getHeader("Idempotency-Key") != null;
         ProblemDetail problem = problem(
                 HttpStatus.SERVICE_UNAVAILABLE,
                 "coordinator-unavailable",
                 unavailable.getMessage()
-                        + (keyed ? "; retry with the same Idempotency-Key" : "; nothing was moved, so a retry is safe"),
+                        + (hasKey ? "; retry with the same Idempotency-Key" : "; nothing was moved, so a retry is safe"),
                 null);
-        if (!keyed) {
+        if (!hasKey) {
             problem.setProperty(OUTCOME, Outcome.ABORTED);
         }
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)

@@ -29,29 +29,29 @@ class TransferController {
             @Valid @RequestBody Transfer transfer,
             @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String key) {
         if (key != null && key.isBlank()) {
-            throw refused("Idempotency-Key is empty. Send a value that identifies the transfer, or omit the header");
+            throw badRequest("Idempotency-Key is empty. Send a value that identifies the transfer, or omit the header");
         }
-        check("from.bank", transfer.from().bank());
-        check("to.bank", transfer.to().bank());
-        return transfers.make(transfer, key);
+        validateBankUrl("from.bank", transfer.from().bank());
+        validateBankUrl("to.bank", transfer.to().bank());
+        return transfers.execute(transfer, key);
     }
 
-    private void check(String field, URI bank) {
+    private void validateBankUrl(String field, URI bank) {
         boolean http = "http".equalsIgnoreCase(bank.getScheme()) || "https".equalsIgnoreCase(bank.getScheme());
         if (!http
                 || bank.getHost() == null
                 || bank.getRawUserInfo() != null
                 || bank.getRawQuery() != null
                 || bank.getRawFragment() != null) {
-            throw refused(field + " must be the base URL of a bank, for example http://127.0.0.1:8091");
+            throw badRequest(field + " must be the base URL of a bank, for example http://127.0.0.1:8091");
         }
         if (!properties.allowedHosts().contains(bank.getHost().toLowerCase(Locale.ROOT))) {
-            throw refused(field + ": the host " + bank.getHost()
+            throw badRequest(field + ": the host " + bank.getHost()
                     + " is not allowed. Add it to bank.transfer.allowed-hosts.");
         }
     }
 
-    private static ErrorResponseException refused(String detail) {
+    private static ErrorResponseException badRequest(String detail) {
         ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, detail);
         problem.setType(URI.create("urn:assent:bank:invalid-request"));
         return new ErrorResponseException(HttpStatus.BAD_REQUEST, problem, null);

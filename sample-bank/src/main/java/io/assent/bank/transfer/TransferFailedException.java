@@ -27,7 +27,7 @@ final class TransferFailedException extends RuntimeException {
     }
 
     /** Returns the bank's error response, or empty if there was none. */
-    Optional<RestClientResponseException> answer() {
-        return getCause() instanceof RestClientResponseException answer ? Optional.of(answer) : Optional.empty();
+    Optional<RestClientResponseException> response() {
+        return getCause() instanceof RestClientResponseException response ? Optional.of(response) : Optional.empty();
     }
 }

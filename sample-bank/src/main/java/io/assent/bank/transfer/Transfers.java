@@ -41,7 +41,7 @@ class Transfers {
     }
 
     /** The debit or credit request of a transfer. */
-    private record Step(URI bank, String account, String verb, BigDecimal amount) {}
+    private record Step(URI bank, String account, String operation, BigDecimal amount) {}
 
     /**
      * Executes a transfer and returns its receipt.
@@ -51,13 +51,13 @@ class Transfers {
      * @throws org.springframework.transaction.TransactionException if the transaction did not commit or its outcome is
      *     unknown
      */
-    Receipt make(Transfer transfer, @Nullable String key) {
+    Receipt execute(Transfer transfer, @Nullable String key) {
         Protocol protocol = Objects.requireNonNullElse(transfer.protocol(), Protocol.TWO_PHASE);
         TransactionId transaction;
         try {
             transaction = template.withProtocol(protocol)
                     .withIdempotencyKey(key, key == null ? null : fingerprint(transfer))
-                    .execute(context -> run(inOrder(transfer), context));
+                    .execute(context -> run(orderedSteps(transfer), context));
         } catch (TransactionAlreadyCommittedException earlier) {
             transaction = earlier.transaction();
         }
@@ -76,14 +76,14 @@ class Transfers {
     }
 
     /** Sorts the steps by bank and account, so that transfers in opposite directions cannot deadlock. */
-    private static List<Step> inOrder(Transfer transfer) {
+    private static List<Step> orderedSteps(Transfer transfer) {
         return Stream.of(step(transfer.from(), "debit", transfer), step(transfer.to(), "credit", transfer))
                 .sorted(Comparator.comparing(Step::bank).thenComparing(Step::account))
                 .toList();
     }
 
-    private static Step step(Transfer.Place place, String verb, Transfer transfer) {
-        return new Step(place.bank(), place.account(), verb, transfer.amount());
+    private static Step step(Transfer.BankAccount account, String operation, Transfer transfer) {
+        return new Step(account.bank(), account.account(), operation, transfer.amount());
     }
 
     private TransactionId run(List<Step> steps, TransactionContext context) {
@@ -102,7 +102,7 @@ class Transfers {
 
     private void call(Step step, boolean prepareNow) {
         banks.post()
-                .uri(step.bank() + "/accounts/{account}/{verb}", step.account(), step.verb())
+                .uri(step.bank() + "/accounts/{account}/{operation}", step.account(), step.operation())
                 .contentType(MediaType.APPLICATION_JSON)
                 .headers(headers -> {
                     headers.set(CALL_ID, UUID.randomUUID().toString());

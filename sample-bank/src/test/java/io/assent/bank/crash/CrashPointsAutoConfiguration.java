@@ -49,9 +49,9 @@ public class CrashPointsAutoConfiguration {
     }
 
     @Bean
-    FilterRegistrationBean<CrashingAnswers> crashingAnswers(CrashPoints points) {
-        FilterRegistrationBean<CrashingAnswers> registration =
-                new FilterRegistrationBean<>(new CrashingAnswers(points));
+    FilterRegistrationBean<CrashingResponseFilter> crashingAnswers(CrashPoints points) {
+        FilterRegistrationBean<CrashingResponseFilter> registration =
+                new FilterRegistrationBean<>(new CrashingResponseFilter(points));
         registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
         return registration;
     }

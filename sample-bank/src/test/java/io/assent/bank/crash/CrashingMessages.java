@@ -14,7 +14,7 @@ import org.springframework.web.context.request.RequestContextHolder;
 
 /**
  * Adds crash points after messages are received and after their replies are computed. Records the replies for {@link
- * CrashingAnswers}, which observes when they are sent.
+ * CrashingResponseFilter}, which observes when they are sent.
  */
 final class CrashingMessages implements ParticipantMessages {
 
@@ -40,7 +40,7 @@ final class CrashingMessages implements ParticipantMessages {
         }
         answered.forEach(name -> points.pass("answering-" + name));
         RequestContextHolder.currentRequestAttributes()
-                .setAttribute(CrashingAnswers.ANSWERED, answered, RequestAttributes.SCOPE_REQUEST);
+                .setAttribute(CrashingResponseFilter.ANSWERED, answered, RequestAttributes.SCOPE_REQUEST);
         return answer;
     }
 

@@ -11,10 +11,10 @@ import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /** Responds with 503 to transient database failures, such as a lock timeout on an account. */
 @RestControllerAdvice
-class BusyAdvice {
+class AccountBusyAdvice {
 
     @ExceptionHandler
-    ResponseEntity<ProblemDetail> busy(TransientDataAccessException busy) {
+    ResponseEntity<ProblemDetail> handleBusy(TransientDataAccessException exception) {
         ProblemDetail problem = ProblemDetail.forStatusAndDetail(
                 HttpStatus.SERVICE_UNAVAILABLE,
                 "The account is locked by another transaction; nothing was moved. Retry in a new transaction.");

@@ -12,13 +12,13 @@ import org.springframework.web.filter.OncePerRequestFilter;
 /**
  * Adds crash points before and after a transactional request, and after the response to a request or message is sent.
  */
-final class CrashingAnswers extends OncePerRequestFilter {
+final class CrashingResponseFilter extends OncePerRequestFilter {
 
-    static final String ANSWERED = CrashingAnswers.class.getName();
+    static final String ANSWERED = CrashingResponseFilter.class.getName();
 
     private final CrashPoints points;
 
-    CrashingAnswers(CrashPoints points) {
+    CrashingResponseFilter(CrashPoints points) {
         this.points = points;
     }
 

@@ -21,50 +21,50 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExcep
 
 /** Converts validation failures to problem details that list every invalid field. */
 @RestControllerAdvice
-class BadInputAdvice extends ResponseEntityExceptionHandler {
+class ValidationAdvice extends ResponseEntityExceptionHandler {
 
-    private static final URI INVALID = URI.create("urn:assent:bank:invalid-request");
+    private static final URI INVALID_REQUEST = URI.create("urn:assent:bank:invalid-request");
 
     /** An invalid field and its validation message. */
-    record WrongField(String field, @Nullable String message) {}
+    record InvalidField(String field, @Nullable String message) {}
 
     @Override
     protected @Nullable ResponseEntity<Object> handleMethodArgumentNotValid(
             MethodArgumentNotValidException failure, HttpHeaders headers, HttpStatusCode status, WebRequest request) {
-        List<WrongField> fields = failure.getBindingResult().getAllErrors().stream()
-                .map(BadInputAdvice::field)
+        List<InvalidField> fields = failure.getBindingResult().getAllErrors().stream()
+                .map(ValidationAdvice::toInvalidField)
                 .toList();
-        return handleExceptionInternal(failure, wrong(failure.getBody(), fields), headers, status, request);
+        return handleExceptionInternal(failure, withErrors(failure.getBody(), fields), headers, status, request);
     }
 
     @Override
     protected @Nullable ResponseEntity<Object> handleHandlerMethodValidationException(
             HandlerMethodValidationException failure, HttpHeaders headers, HttpStatusCode status, WebRequest request) {
-        List<WrongField> fields = failure.getParameterValidationResults().stream()
-                .flatMap(BadInputAdvice::fields)
+        List<InvalidField> fields = failure.getParameterValidationResults().stream()
+                .flatMap(ValidationAdvice::toInvalidFields)
                 .toList();
-        return handleExceptionInternal(failure, wrong(failure.getBody(), fields), headers, status, request);
+        return handleExceptionInternal(failure, withErrors(failure.getBody(), fields), headers, status, request);
     }
 
-    private static ProblemDetail wrong(ProblemDetail problem, List<WrongField> fields) {
-        problem.setType(INVALID);
+    private static ProblemDetail withErrors(ProblemDetail problem, List<InvalidField> fields) {
+        problem.setType(INVALID_REQUEST);
         problem.setDetail("The request is invalid. Correct the fields listed in 'errors' and retry.");
         problem.setProperty("errors", fields);
         return problem;
     }
 
-    private static Stream<WrongField> fields(ParameterValidationResult result) {
+    private static Stream<InvalidField> toInvalidFields(ParameterValidationResult result) {
         String parameter =
                 Objects.requireNonNullElse(result.getMethodParameter().getParameterName(), "parameter");
         return result.getResolvableErrors().stream()
-                .map(error -> error instanceof FieldError inBody ? field(inBody) : field(parameter, error));
+                .map(error -> error instanceof FieldError fieldError ? toInvalidField(fieldError) : toInvalidField(parameter, error));
     }
 
-    private static WrongField field(ObjectError error) {
-        return field(error instanceof FieldError inBody ? inBody.getField() : error.getObjectName(), error);
+    private static InvalidField toInvalidField(ObjectError error) {
+        return toInvalidField(error instanceof FieldError fieldError ? fieldError.getField() : error.getObjectName(), error);
     }
 
-    private static WrongField field(String name, MessageSourceResolvable error) {
-        return new WrongField(name, error.getDefaultMessage());
+    private static InvalidField toInvalidField(String name, MessageSourceResolvable error) {
+        return new InvalidField(name, error.getDefaultMessage());
     }
 }
