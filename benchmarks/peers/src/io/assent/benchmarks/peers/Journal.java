@@ -12,21 +12,21 @@ import java.util.List;
 import org.apache.activemq.artemis.nativo.jlibaio.LibaioContext;
 
 /**
- * Has Narayana keep its log in the Artemis journal, which forces the records of many transactions to the disk at once:
- * the fastest of its stores that is as durable as Assent's log.
+ * Configures Narayana to log to the Artemis journal, which syncs many transactions to disk at once. It is the fastest
+ * Narayana store that is as durable as Assent's log.
  */
 final class Journal {
 
     private Journal() {}
 
     /**
-     * Sets it up; to be called before anything else of Narayana.
+     * Configures the journal. Must be called before any other use of Narayana.
      *
-     * @param directory for all that Narayana writes
-     * @return how the journal writes: "libaio", or "NIO" where libaio is missing
+     * @param directory the directory for Narayana's files
+     * @return the journal's I/O mode: "libaio", or "NIO" if libaio is unavailable
      */
     static String configure(Path directory) throws Exception {
-        // These settings are for all three of its stores; each has a journal of its own.
+        // These properties apply to all three stores. Each store has its own journal.
         ObjectStoreEnvironmentBean stores = arjPropertyManager.getObjectStoreEnvironmentBean();
         stores.setObjectStoreDir(directory.resolve("store").toString());
         stores.setObjectStoreType(HornetqObjectStoreAdaptor.class.getName());

@@ -14,7 +14,7 @@ import javax.sql.XAConnection;
 import javax.sql.XADataSource;
 import javax.transaction.xa.XAResource;
 
-/** Makes one transfer after the other, always from the first database to the second, over connections of its own. */
+/** Runs transfers sequentially from the first database to the second, on its own connections. */
 final class JtaCaller {
 
     private static final BigDecimal AMOUNT = new BigDecimal("0.01");
@@ -32,14 +32,14 @@ final class JtaCaller {
     }
 
     /**
-     * What one caller did.
+     * The results of one caller.
      *
-     * @param nanos how long each transfer took that committed
-     * @param failures why the others did not
+     * @param nanos the duration of each committed transfer
+     * @param failures the error of each failed transfer
      */
     record Result(List<Long> nanos, List<String> failures) {}
 
-    /** Works until this {@link System#nanoTime}. */
+    /** Runs transfers until the given {@link System#nanoTime} value. */
     Result transferUntil(long end) throws Exception {
         Result result = new Result(new ArrayList<>(), new ArrayList<>());
         for (long begin = System.nanoTime(); begin - end < 0; begin = System.nanoTime()) {
@@ -65,7 +65,7 @@ final class JtaCaller {
         return "a" + ThreadLocalRandom.current().nextInt(accounts);
     }
 
-    /** One side: the statements that the sample bank sends too. */
+    /** One side of a transfer. Executes the same statements as the sample bank. */
     private static final class Account {
 
         private final XAResource resource;

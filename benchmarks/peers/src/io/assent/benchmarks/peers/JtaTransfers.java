@@ -22,11 +22,11 @@ import org.mariadb.jdbc.MariaDbDataSource;
 import org.postgresql.xa.PGXADataSource;
 
 /**
- * Transfers between two databases with the tables of the sample bank, by Narayana JTA in this process. Arguments: a
- * directory, the number of callers, how many accounts there are, and the JDBC URLs of the databases; for one that has no
- * tables yet, the file that creates them follows. It writes how its journal works; then, for each number of milliseconds
- * that it reads, it lets the callers work for so long and writes how many transfers committed, their median in
- * milliseconds, how many failed, and the first failure.
+ * Runs Narayana JTA transfers between two databases with the sample bank's schema. The arguments are a directory, the
+ * number of callers, the number of accounts and the JDBC URLs. The URL of an empty database is followed by its schema
+ * file. The program first prints the journal's I/O mode. Then, for each duration in milliseconds on standard input, it
+ * runs the callers and prints the commit count, the median latency in milliseconds, the failure count and the first
+ * failure.
  */
 public final class JtaTransfers {
 
@@ -35,7 +35,7 @@ public final class JtaTransfers {
 
     private JtaTransfers() {}
 
-    /** Runs it until its input ends. */
+    /** Runs until standard input is closed. */
     public static void main(String[] arguments) throws Exception {
         Path directory = Path.of(arguments[0]);
         int callers = Integer.parseInt(arguments[1]);

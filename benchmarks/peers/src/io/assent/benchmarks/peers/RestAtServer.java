@@ -11,8 +11,8 @@ import org.jboss.jbossts.star.service.TMApplication;
 import org.jboss.resteasy.plugins.server.undertow.UndertowJaxrsServer;
 
 /**
- * The REST-AT coordinator of Narayana. Arguments: a directory for its data, and a port of loopback. It writes how its
- * journal works when it is ready, and ends when its input ends.
+ * Narayana's REST-AT coordinator. The arguments are a data directory and a loopback port. It prints the journal's I/O
+ * mode when it is ready and exits when standard input is closed.
  */
 public final class RestAtServer {
 
@@ -21,7 +21,6 @@ public final class RestAtServer {
 
     private RestAtServer() {}
 
-    /** Runs it. */
     public static void main(String[] arguments) throws Exception {
         String journal = Journal.configure(Path.of(arguments[0]));
         recoverOnLoopback();
@@ -35,7 +34,7 @@ public final class RestAtServer {
         System.exit(0);
     }
 
-    /** It recovers what it has in its log, as in service; its helpers listen on any port, for nobody else. */
+    /** Enables log recovery, as in production. The recovery services listen on ephemeral loopback ports. */
     private static void recoverOnLoopback() {
         RecoveryEnvironmentBean recovery = recoveryPropertyManager.getRecoveryEnvironmentBean();
         recovery.setRecoveryModuleClassNames(List.of(AtomicActionRecoveryModule.class.getName()));

@@ -1,2 +1,2 @@
-/** Narayana in processes of its own, to measure Assent beside it. */
+/** Programs that run Narayana in separate processes for comparison with Assent. */
 package io.assent.benchmarks.peers;

@@ -29,20 +29,19 @@ import org.springframework.boot.context.properties.bind.handler.NoUnboundElement
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 
 /**
- * What is to be measured, and how.
+ * The parsed command line.
  *
- * @param words names of stages; when there is none, all of them but those that compare Assent with something else, its
- *     protocols with each other, or much with little
+ * @param words the names of the stages to run; if empty, all stages except those that must be named explicitly
  */
 record CommandLine(Settings settings, List<String> words) {
 
-    /** The name of the stage that has coordinators of its own, and ten times as much for them. */
+    /** The stage that scales the load tenfold. It starts its own coordinators. */
     static final String GROWTH = "growth";
 
-    /** The name of the stage that has coordinators of its own, between real databases. */
+    /** The stage that runs transfers on real databases. It starts its own coordinators. */
     static final String DATABASES = "databases";
 
-    /** The name of the stage that has coordinators of its own, beside one of Narayana. */
+    /** The stage that compares Assent with Narayana. It starts its own coordinators. */
     static final String PEERS = "peers";
 
     /** The name of the stage that compares protocols. */
@@ -53,7 +52,7 @@ record CommandLine(Settings settings, List<String> words) {
 
     private static final String PREFIX = "load";
 
-    /** What --quick changes, unless an option says otherwise. */
+    /** The defaults that --quick applies. Explicit options override them. */
     private static final Map<String, String> QUICK = Map.ofEntries(
             Map.entry("warm-up", "4s"),
             Map.entry("ramp", "1s"),
@@ -72,7 +71,7 @@ record CommandLine(Settings settings, List<String> words) {
         words = List.copyOf(words);
     }
 
-    /** In the order in which they run: the last ones disturb the cluster most. */
+    /** Returns the stages in execution order, with the most disruptive ones last. */
     private static SequencedMap<String, Stage> allStages() {
         SequencedMap<String, Stage> stages = new LinkedHashMap<>();
         stages.put("soak", new SoakStage());
@@ -88,9 +87,9 @@ record CommandLine(Settings settings, List<String> words) {
     }
 
     /**
-     * Reads it.
+     * Parses the arguments.
      *
-     * @throws IllegalArgumentException with a sentence for who typed it
+     * @throws IllegalArgumentException with a message for the user, if an argument is invalid
      */
     static CommandLine parse(String... arguments) {
         ApplicationArguments line = new DefaultApplicationArguments(arguments);
@@ -102,8 +101,8 @@ record CommandLine(Settings settings, List<String> words) {
         for (String word : words) {
             if (!known.contains(word)) {
                 throw new IllegalArgumentException(
-                        "There is no \"" + word + "\" to measure; there are " + String.join(", ", known) + "; all but "
-                                + String.join(", ", ONLY_WHEN_NAMED) + " when none is named.");
+                        "Unknown stage \"" + word + "\". Valid stages: " + String.join(", ", known) + ". By default, all run except "
+                                + String.join(", ", ONLY_WHEN_NAMED) + ".");
             }
         }
         return new CommandLine(settings(line), words);
@@ -135,14 +134,14 @@ record CommandLine(Settings settings, List<String> words) {
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        return "The options cannot be used: " + cause.getMessage();
+        return "Invalid options:" + cause.getMessage();
     }
 
     boolean wants(String stage) {
         return words.isEmpty() ? !ONLY_WHEN_NAMED.contains(stage) : words.contains(stage);
     }
 
-    /** The place in a document for these figures. */
+    /** Returns the markers of the document section that these results belong in. */
     Report.Marks marks() {
         if (words.equals(List.of(GROWTH))) {
             return Report.Marks.GROWTH;
@@ -156,7 +155,7 @@ record CommandLine(Settings settings, List<String> words) {
         return words.equals(List.of(PROTOCOLS)) ? Report.Marks.PROTOCOLS : Report.Marks.FIGURES;
     }
 
-    /** The stages that are wanted and need a cluster, in their order. */
+    /** Returns the selected stages that use the shared cluster, in execution order. */
     List<Stage> stages() {
         return allStages().entrySet().stream()
                 .filter(entry -> wants(entry.getKey()))

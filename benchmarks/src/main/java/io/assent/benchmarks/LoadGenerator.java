@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.springframework.util.FileSystemUtils;
 
-/** Starts a cluster, puts it under load, and reports: the command behind {@code benchmarks/run}. */
+/** The program behind {@code benchmarks/run}. Starts a cluster, applies load and reports the results. */
 public final class LoadGenerator {
 
     private final CommandLine line;
@@ -30,7 +30,7 @@ public final class LoadGenerator {
         this.pinning = Pinning.detect(settings.pin());
     }
 
-    /** Runs it; ends with 2 when the command line is wrong, with 1 when it failed or what is demanded does not hold. */
+    /** Exits with 2 if the command line is invalid, or with 1 if the run or a required check fails. */
     public static void main(String[] arguments) throws IOException {
         Report report = new Report(System.out, System.err);
         CommandLine line;
@@ -43,14 +43,14 @@ public final class LoadGenerator {
         }
         boolean ended = run(line, report);
         report.writeTo(line.settings().figures());
-        System.err.println("Figures are in " + line.settings().figures() + ".");
+        System.err.println("The results are in " + line.settings().figures() + ".");
         if (report.hasFailed()) {
-            System.err.println("Something that must hold does not: see the table of targets.");
+            System.err.println("A required check failed. See the table of targets.");
         }
         System.exit(ended && !report.hasFailed() ? 0 : 1);
     }
 
-    /** Whether all of it could be measured; if not, the logs of the processes are kept. */
+    /** Returns whether all measurements completed. If not, the process logs are kept. */
     private static boolean run(CommandLine line, Report report) throws IOException {
         Path directory = Files.createTempDirectory("assent-benchmarks");
         try {

@@ -1,4 +1,4 @@
-/** The command that measures the product: what is run, in which order, and what is written down. */
+/** The command-line entry point of the load generator. */
 @NullMarked
 package io.assent.benchmarks;
 

@@ -17,8 +17,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
 /**
- * The same transfer with and without a distributed transaction: this bank changes its own account and calls the other
- * bank. Without, each commits by itself, and a crash between the two loses money.
+ * Runs the same transfer with and without a distributed transaction. This bank updates its own account and calls the
+ * other bank. Without a distributed transaction, a crash between the two commits loses money.
  */
 @RestController
 class MeasuredTransfers {
@@ -31,7 +31,7 @@ class MeasuredTransfers {
         this.banks = banks.build();
     }
 
-    /** The body of the sample bank's own transfers. */
+    /** The same request body as for the sample bank's transfers. */
     record Transfer(
             @NotNull @Valid Place from,
             @NotNull @Valid Place to,
@@ -48,7 +48,7 @@ class MeasuredTransfers {
     @DistributedTransactional
     @PostMapping("/joint/transfers")
     AccountView transferJointly(@Valid @RequestBody Transfer transfer) {
-        // The only call to that bank, so its vote can come with the answer, as for transfers of the sample.
+        // This is the only request to that bank, so its response can include the vote, as in the sample bank.
         return transfer(transfer, "/accounts/{account}/credit", headers -> headers.set(Headers.PREPARE, "now"));
     }
 

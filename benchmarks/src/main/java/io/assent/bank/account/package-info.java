@@ -1,4 +1,4 @@
-/** What the sample bank is given only while it is measured; in its own package, so that it uses the same accounts. */
+/** Benchmark-only additions to the sample bank. They share its package to access its account classes. */
 @NullMarked
 package io.assent.bank.account;
 

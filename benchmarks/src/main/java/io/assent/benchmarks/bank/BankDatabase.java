@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The database of one bank: behind a server of its own, or in files that the bank opens itself. */
+/** The database of one bank, either a separate server or embedded in the bank. */
 public final class BankDatabase implements AutoCloseable {
 
     private static final String SCRIPT = Path.of("sample-bank", "database").toString();
@@ -29,9 +29,9 @@ public final class BankDatabase implements AutoCloseable {
     }
 
     /**
-     * Why no server of this engine can run here, in a sentence that says what to install; nothing when it can.
+     * Returns why a server of this engine cannot run here, or empty if it can.
      *
-     * @param directory in which it would keep its data
+     * @param directory the intended data directory
      */
     public static Optional<String> obstacle(Engine engine, Path directory) {
         return engine == Engine.H2
@@ -41,9 +41,9 @@ public final class BankDatabase implements AutoCloseable {
     }
 
     /**
-     * Starts the server, if the engine has one, and returns when it takes connections.
+     * Starts the server, if the engine has one, and waits until it accepts connections.
      *
-     * @param bank name of the bank, and of the files below the directory
+     * @param bank the bank's name, also used for its files in the directory
      */
     public static BankDatabase start(Engine engine, String bank, Pinning pinning, Path directory) {
         Path data = directory.toAbsolutePath().resolve(bank);
@@ -61,17 +61,17 @@ public final class BankDatabase implements AutoCloseable {
         return new BankDatabase(engine, "jdbc:" + protocol + "://127.0.0.1:" + port + "/bank", server);
     }
 
-    /** As JDBC wants it; the user is "bank", without a password. */
+    /** Returns the JDBC URL. The user is "bank", without a password. */
     String url() {
         return url;
     }
 
-    /** Whether the bank has it for itself, so that nobody else can work with it. */
+    /** Returns whether the database is embedded, so that no other process can open it. */
     boolean isHeldOpen() {
         return server == null;
     }
 
-    /** What the bank is told about it. */
+    /** Returns the arguments that configure a bank to use this database. */
     List<String> settings() {
         List<String> settings = new ArrayList<>(List.of("--spring.datasource.url=" + url));
         if (server != null) {
@@ -81,7 +81,7 @@ public final class BankDatabase implements AutoCloseable {
         return settings;
     }
 
-    /** User and system time of the server with all its processes; zero where the bank does its work. */
+    /** Returns the CPU time of all server processes, or zero for an embedded database. */
     public Duration cpu() {
         return server == null ? Duration.ZERO : ProcessTree.cpu(server.pid());
     }

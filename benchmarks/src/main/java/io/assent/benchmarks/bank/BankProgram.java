@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a bank is started.
+ * Describes how to start a bank.
  *
  * @param jar the executable sample bank
- * @param library a jar with more classes of it, or null
+ * @param library a jar with additional classes, or null
  */
 public record BankProgram(Path jar, @Nullable Path library, Pinning pinning) {
 

@@ -15,19 +15,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Two processes of the sample bank on all cores, each with its own database and the same accounts. */
+/** Two sample bank processes that use all cores. Each has its own database with the same account IDs. */
 public final class Banks implements AutoCloseable {
 
-    /** The names of the two. */
     public static final List<String> NAMES = List.of("bank-a", "bank-b");
 
-    /** How many accounts each has of each kind: a0, a1 and so on. */
+    /** The number of accounts of each kind in each bank: a0, a1 and so on. */
     public static final int ACCOUNTS = 256;
 
-    /** First letter of the accounts between which money may only move whole. */
+    /** The ID prefix of the accounts used for atomic transfers. */
     static final char ATOMIC = 'a';
 
-    /** First letter of those that two local transactions use, one of which may fail. */
+    /** The ID prefix of the accounts used for pairs of local transactions, which are not atomic. */
     static final char TORN = 't';
 
     private static final int BALANCE = 1_000_000;
@@ -41,14 +40,14 @@ public final class Banks implements AutoCloseable {
         this.control = control;
     }
 
-    /** An account as a bank shows it. */
+    /** A bank's REST representation of an account. */
     record Account(@Nullable String id, BigDecimal balance) {}
 
     /**
-     * Starts both and returns when they have their accounts.
+     * Starts both banks and opens their accounts.
      *
-     * @param databases one for each
-     * @param directory for logs
+     * @param databases one database for each bank
+     * @param directory the log directory
      */
     public static Banks start(
             BankProgram program,
@@ -84,7 +83,7 @@ public final class Banks implements AutoCloseable {
                     Stream.of(ATOMIC, TORN).flatMap(Banks::accounts).toList()) {
                 URI uri = url.resolve("/accounts/" + account);
                 if (control.exchange(uri, "PUT", Map.of("balance", BALANCE)).isEmpty()) {
-                    throw new IllegalStateException("Bank " + url + " opens no account");
+                    throw new IllegalStateException("Failed to open an account at " + url);
                 }
             }
         }
@@ -94,17 +93,17 @@ public final class Banks implements AutoCloseable {
         return IntStream.range(0, ACCOUNTS).mapToObj(i -> kind + Integer.toString(i));
     }
 
-    /** Base URLs of the two. */
+    /** Returns the base URLs of both banks. */
     public List<URI> urls() {
         return urls;
     }
 
-    /** User and system time of both. */
+    /** Returns the combined CPU time of both banks. */
     public Duration cpu() {
         return processes.stream().map(ChildProcess::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
-    /** Whether all money is still there. */
+    /** Returns a sentence that reports whether the total balance is unchanged. */
     public String auditSentence() {
         BigDecimal expected = BigDecimal.valueOf(2L * ACCOUNTS * BALANCE);
         BigDecimal sum = BigDecimal.ZERO;

@@ -2,9 +2,9 @@ package io.assent.benchmarks.bank;
 
 import java.util.Locale;
 
-/** The engines on which the sample bank keeps its money. */
+/** The database engines that the sample bank supports. */
 public enum Engine {
-    /** In files that the bank opens itself. */
+    /** Embedded in the bank's process. */
     H2("H2"),
     /** A server for each bank. */
     MARIADB("MariaDB"),
@@ -17,12 +17,12 @@ public enum Engine {
         this.title = title;
     }
 
-    /** Its name for people. */
+    /** Returns the display name. */
     public String title() {
         return title;
     }
 
-    /** Its name as a profile of the bank, and for the script that runs its servers. */
+    /** Returns the name used for the bank's Spring profile and by the database script. */
     String word() {
         return name().toLowerCase(Locale.ROOT);
     }

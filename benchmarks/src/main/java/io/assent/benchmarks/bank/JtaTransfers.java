@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process in which Narayana JTA makes the same transfers, without any service around it: over the databases of the
- * banks, or over two of its own where the banks hold theirs open.
+ * A process that runs the same transfers with Narayana JTA, without a service layer. It uses the banks' databases, or
+ * two of its own if those are embedded.
  */
 public final class JtaTransfers implements AutoCloseable {
 
@@ -26,16 +26,16 @@ public final class JtaTransfers implements AutoCloseable {
     }
 
     /**
-     * What it did in some time.
+     * The results of one run.
      *
-     * @param committed how many transfers
-     * @param median of their durations, in milliseconds
-     * @param failed how many others
-     * @param failure the first of these, or nothing
+     * @param committed the number of committed transfers
+     * @param median their median duration in milliseconds
+     * @param failed the number of failed transfers
+     * @param failure the first failure, if any
      */
     public record Done(long committed, double median, long failed, String failure) {
 
-        /** Reads what the process writes. */
+        /** Parses a result line printed by the process. */
         public static Done parse(String line) {
             String[] words = line.split(" ", WORDS);
             return new Done(Long.parseLong(words[0]), Double.parseDouble(words[1]), Long.parseLong(words[2]), words[3]);
@@ -43,11 +43,11 @@ public final class JtaTransfers implements AutoCloseable {
     }
 
     /**
-     * Starts it.
+     * Starts the process.
      *
-     * @param callers how many transfers at once
-     * @param databases of the two banks, with their accounts
-     * @param directory for its log, and for databases of its own
+     * @param callers the number of concurrent transfers
+     * @param databases the databases of the two banks, with their accounts already opened
+     * @param directory the directory for the log and any embedded databases
      */
     public static JtaTransfers start(
             PeerProgram program, int callers, List<BankDatabase> databases, Pinning pinning, Path directory) {
@@ -66,18 +66,18 @@ public final class JtaTransfers implements AutoCloseable {
         return new JtaTransfers(new ChildProcess("narayana-jta", command, directory).startPiped());
     }
 
-    /** How its journal writes: libaio or NIO. */
+    /** Returns the journal's I/O mode: libaio or NIO. */
     public String journal() {
         return journal;
     }
 
-    /** Makes transfers for so long. */
+    /** Runs transfers for the given duration. */
     public Done run(Duration time) {
         process.writeLine(Long.toString(time.toMillis()));
         return Done.parse(process.readLine());
     }
 
-    /** User and system time of it. */
+    /** Returns the CPU time of the process. */
     public Duration cpu() {
         return process.cpu();
     }

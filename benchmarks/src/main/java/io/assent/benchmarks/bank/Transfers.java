@@ -11,25 +11,24 @@ import java.util.concurrent.ThreadLocalRandom;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Transfers between any accounts of two banks, in both directions by turns.
+ * A workload of transfers between arbitrary accounts at two banks, in alternating directions.
  *
- * @param banks base URLs of the two
- * @param route path of the request that makes a transfer
+ * @param banks the base URLs of the two banks
+ * @param route the path of the transfer endpoint
  */
 public record Transfers(HttpCalls http, List<URI> banks, String route) implements Workload {
 
-    /** The route of the sample bank: one distributed transaction, in which it calls both banks. */
+    /** The sample bank's endpoint, which calls both banks in one distributed transaction. */
     public static final String DISTRIBUTED = "/transfers";
 
-    /** A bank with the library of the benchmarks changes its own account, and calls the other bank: two local transactions. */
+    /** A benchmark endpoint that updates a local account and calls the other bank, in two local transactions. */
     public static final String PLAIN = "/plain/transfers";
 
-    /** The same in one distributed transaction. */
+    /** Like {@link #PLAIN}, but in one distributed transaction. */
     public static final String JOINT = "/joint/transfers";
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
-    /** Transfers by this route. */
     public Transfers {
         banks = List.copyOf(banks);
     }

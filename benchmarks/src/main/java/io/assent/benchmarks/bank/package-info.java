@@ -1,4 +1,4 @@
-/** The sample bank as a load: its processes, its databases, and transfers between two of it. */
+/** Runs the sample bank and its databases as a workload. */
 @NullMarked
 package io.assent.benchmarks.bank;
 

@@ -12,24 +12,23 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Ten times as much of everything, and too much of some: first for one coordinator, then for a cluster. */
+/** Measures tenfold scaling and overload, first on one coordinator and then on a cluster. */
 public final class GrowthStage {
 
-    /** Beside those in doubt there is room for as many as by default. */
+    /** The default limit on open transactions. The in-doubt transactions are allowed in addition. */
     private static final int OPEN_BY_DEFAULT = 20_000;
 
     private final Settings settings;
     private final Pinning pinning;
     private final Path directory;
 
-    /** A stage that has coordinators of its own. */
     public GrowthStage(Settings settings, Pinning pinning, Path directory) {
         this.settings = settings;
         this.pinning = pinning;
         this.directory = directory;
     }
 
-    /** Measures and reports. */
+    /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
         TenTimes growth = new TenTimes(report);
         try {
@@ -40,7 +39,7 @@ public final class GrowthStage {
             FinishedMemory.target(report);
             measureCluster(growth, report);
         } finally {
-            // What was measured is told, also when something later fails.
+            // Report partial results even if a later measurement fails.
             growth.tell();
         }
     }
@@ -53,7 +52,7 @@ public final class GrowthStage {
             fixture.warmUp(report);
             LoadGrowth.measure(fixture, growth, report);
             OpenGrowth.measure(fixture, growth, report);
-            // Rates of arrival are kept only by a generator that has a core of its own.
+            // The generator needs a dedicated core to sustain a fixed arrival rate.
             fixture.cluster().moveTo(pinning.others());
             double best = BestRate.measure(fixture, report);
             Overload.measure(fixture, best, report);

@@ -20,7 +20,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** How long a new leader takes to take over many committed transactions whose participants never answer COMMIT. */
+/**
+ * Measures how long a new leader takes to adopt many committed transactions whose participants never acknowledge
+ * COMMIT.
+ */
 final class InDoubt {
 
     private static final int CALLERS = 16;
@@ -36,7 +39,7 @@ final class InDoubt {
     private InDoubt() {}
 
     static void measure(BenchmarkFixture fixture, Report report) {
-        report.progress("making " + fixture.settings().inDoubt() + " transactions in doubt");
+        report.progress("creating " + fixture.settings().inDoubt() + " transactions in doubt");
         CoordinatorNode leader = fixture.cluster().leader();
         List<Participant> silent = fixture.participants(2, Manner.SILENT);
         Collection<String> transactions = new BulkTransactions(fixture.http(), leader.url(), silent)
@@ -48,7 +51,7 @@ final class InDoubt {
         report.demand("growth", "in doubt: lost or reversed by the loss of the leader", lost);
     }
 
-    /** Kills the leader amid steady traffic, and reports. */
+    /** Kills the leader under steady load and reports the results. */
     private void kill(CoordinatorNode leader, int count, BenchmarkFixture fixture, Report report) {
         String all = Table.number(count);
         long steady = fixture.settings().steady().toNanos();
@@ -89,9 +92,9 @@ final class InDoubt {
         return 1e9 * commits.countBetween(from, to) / (to - from);
     }
 
-    /** When the nodes that are left have taken over so many, on the clock of {@link System#nanoTime}. */
+    /** Waits until the surviving nodes have adopted this many transactions, and returns {@link System#nanoTime}. */
     private static long awaitTakenOver(CoordinatorCluster cluster, long count) {
-        return Polling.untilPresent("The take-over of " + count + " transactions", LONGEST, PAUSE, () -> {
+        return Polling.untilPresent("The adoption of " + count + " transactions", LONGEST, PAUSE, () -> {
             double adopted = cluster.nodes().stream()
                     .filter(CoordinatorNode::isRunning)
                     .mapToDouble(node -> cluster.metrics(node).sum("assent_adopted_total"))

@@ -12,7 +12,7 @@ import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.BenchmarkFixture;
 import java.time.Duration;
 
-/** What a transaction takes with ten times the callers, and with ten times the branches. */
+/** Measures the cost of a transaction with ten times the callers and with ten times the branches. */
 final class LoadGrowth {
 
     private static final int CALLERS = 16;
@@ -21,10 +21,10 @@ final class LoadGrowth {
     private LoadGrowth() {}
 
     /**
-     * What a load showed.
+     * The result of one load level.
      *
-     * @param millis how long a transaction took, in the middle
-     * @param bytes what the leader held while the load lasted, and gave back afterwards
+     * @param millis the median transaction latency
+     * @param bytes the memory that the leader used under load and released afterwards
      */
     private record Loaded(double millis, long bytes) {}
 

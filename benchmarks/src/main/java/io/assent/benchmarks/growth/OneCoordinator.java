@@ -20,8 +20,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One coordinator with the heap that the JVM chooses: what it takes while it is idle, and how long it takes from a restart
- * until it is ready, with a few and with many finished transactions in its log.
+ * Measures one coordinator with the default heap size: its idle memory, and its restart time with few and with many
+ * finished transactions in the log.
  */
 final class OneCoordinator implements AutoCloseable {
 
@@ -30,7 +30,7 @@ final class OneCoordinator implements AutoCloseable {
     private static final Limit READY = Limit.atMost(10, " s");
     private static final double MB = 1e6;
 
-    /** On a machine that is too slow for all transactions, those that there are by then must do. */
+    /** The time limit for creating transactions. A slow machine continues with as many as it has finished. */
     private static final Duration TO_FINISH = Duration.ofMinutes(3);
 
     private final Settings settings;
@@ -40,7 +40,7 @@ final class OneCoordinator implements AutoCloseable {
     private final CoordinatorNode node;
     private long finished;
 
-    /** What there is after a restart. */
+    /** The measurements taken after a restart. */
     private record Restarted(long finished, double seconds, long liveBytes) {}
 
     OneCoordinator(Settings settings, Pinning pinning, Path directory) {
@@ -81,7 +81,7 @@ final class OneCoordinator implements AutoCloseable {
                 table);
     }
 
-    /** Finishes transactions until there are so many, ends the process without a word, and starts it again. */
+    /** Finishes transactions until the total reaches the count, then kills and restarts the process. */
     private Restarted restartWith(long count, Report report) {
         report.progress("finishing transactions until there are " + count);
         cluster.leader();

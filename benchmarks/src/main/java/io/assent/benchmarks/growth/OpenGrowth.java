@@ -5,7 +5,7 @@ import io.assent.benchmarks.participant.Manner;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.BenchmarkFixture;
 
-/** What open transactions take, when there are ten times as many and when each has ten times the branches. */
+/** Measures the cost of open transactions at ten times the count and at ten times the branches. */
 final class OpenGrowth {
 
     private static final int CALLERS = 16;
@@ -18,7 +18,7 @@ final class OpenGrowth {
     static void measure(BenchmarkFixture fixture, TenTimes growth, Report report) {
         report.progress("ten times the open transactions, and ten times their branches");
         int few = Math.max(1, fixture.settings().open() / TenTimes.TIMES);
-        // The first ones make room that is kept, and warm the code.
+        // The first round warms up the JVM and grows data structures that never shrink.
         var unused = open(fixture, few, BRANCHES);
         Opened once = open(fixture, few, BRANCHES);
         Opened transactions = open(fixture, few * TenTimes.TIMES, BRANCHES);
@@ -31,7 +31,7 @@ final class OpenGrowth {
         growth.memory(theirs, "while they are open", once.liveBytes(), branches.liveBytes());
     }
 
-    /** Opens so many, looks, and aborts them. */
+    /** Opens the transactions, measures them and aborts them. */
     private static Opened open(BenchmarkFixture fixture, int count, int branches) {
         OpenTransactions transactions = new OpenTransactions(
                 fixture.http(), fixture.cluster().leader().url(), fixture.participants(branches, Manner.PROMPT));
@@ -43,7 +43,7 @@ final class OpenGrowth {
         long aborted = transactions.abortAll(CALLERS);
         if (opened < count || aborted < count) {
             throw new IllegalStateException(
-                    "Of " + count + " transactions " + opened + " could be begun, and " + aborted + " aborted");
+                    "Expected to begin and abort " + count + " transactions, but began " + opened + " and aborted " + aborted);
         }
         return new Opened(seconds, after - before);
     }

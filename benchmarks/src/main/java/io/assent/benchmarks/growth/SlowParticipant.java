@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Whether transactions of other participants suffer when one of twenty answers only after two seconds. */
+/** Measures how one slow participant out of twenty affects the transactions of the others. */
 final class SlowParticipant {
 
     private static final int ALL = 20;
@@ -29,9 +29,9 @@ final class SlowParticipant {
     private SlowParticipant() {}
 
     /**
-     * Measures and reports.
+     * Runs the measurement and adds it to the report.
      *
-     * @param best committed transactions a second at most; half as many arrive here
+     * @param best the peak throughput in commits per second; the load is half of it
      */
     static void measure(BenchmarkFixture fixture, double best, Report report) {
         Table table = new Table("the one answers", "p50 / p99 / p99.9 ms of the others", "errors of the others");
@@ -60,7 +60,7 @@ final class SlowParticipant {
         table.row(answers, ClosedStage.latency(others.tally().latency()), ClosedStage.errors(others));
     }
 
-    /** What is counted of the transactions without the one participant, which answers in this manner. */
+    /** Measures the transactions that do not involve the one participant that responds in the given manner. */
     private static Measured others(BenchmarkFixture fixture, Manner manner, double rate) {
         List<Participant> others = fixture.participants(ALL, Manner.PROMPT).subList(1, ALL);
         Participant one = fixture.participants(1, manner).getFirst();

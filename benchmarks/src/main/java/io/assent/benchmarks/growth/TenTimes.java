@@ -4,13 +4,13 @@ import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 
-/** What becomes of time and memory when there is ten times as much of something: they may grow as fast, not faster. */
+/** Checks that time and memory grow at most linearly when an input grows tenfold. */
 final class TenTimes {
 
-    /** How many times as much. */
+    /** The scale factor. */
     static final int TIMES = 10;
 
-    /** A tenth beyond it is noise. */
+    /** Linear growth plus 10% for noise. */
     private static final Limit AS_FAST = Limit.atMost(11, " x");
 
     private static final double MB = 1e6;
@@ -23,10 +23,10 @@ final class TenTimes {
     }
 
     /**
-     * Notes how long something takes.
+     * Records a duration at both scales.
      *
-     * @param amount of what there is ten times as much
-     * @param what takes the time, with its unit
+     * @param amount the input that was scaled
+     * @param what the measured operation and its unit
      */
     void time(String amount, String what, double once, double tenTimes) {
         double growth = tenTimes / once;
@@ -34,12 +34,12 @@ final class TenTimes {
         table.row(amount, what, once, tenTimes, Table.number(growth) + " x");
     }
 
-    /** Notes how many bytes something takes; less than a megabyte is the noise of a collection, and counts as one. */
+    /** Records memory use at both scales. Values are raised to at least 1 MB to mask garbage collection noise. */
     void memory(String amount, String what, long once, long tenTimes) {
         time(amount, what + ", MB", Math.max(1, once / MB), Math.max(1, tenTimes / MB));
     }
 
-    /** Reports what was noted. */
+    /** Adds the recorded values to the report. */
     void tell() {
         report.section(
                 "Ten times as much",

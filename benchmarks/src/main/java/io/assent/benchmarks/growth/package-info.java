@@ -1,4 +1,4 @@
-/** What ten times as much of something takes, and how a cluster bears much of it. */
+/** Scalability measurements: tenfold inputs, restarts, slow participants and overload. */
 @NullMarked
 package io.assent.benchmarks.growth;
 

@@ -21,14 +21,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Committed transactions that are made for their number: many begins share a request, and so do their commits, which
- * wait for the decision only. Participants have voted YES by then, so that nobody is asked.
+ * Creates many committed transactions quickly. Begin and commit requests are batched, and a commit waits only for the
+ * decision. The YES votes are supplied in advance, so no PREPARE is sent.
  */
 public final class BulkTransactions {
 
     private static final int BATCH = 256;
 
-    /** With more, begins would be refused because too much waits for the log. */
+    /** More callers would fill the log's queue, and the coordinator would reject begin requests. */
     private static final int CALLERS = 4;
 
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -41,10 +41,10 @@ public final class BulkTransactions {
             .build();
 
     /**
-     * None yet.
+     * Creates a generator.
      *
-     * @param leader base URL of the node that leads
-     * @param participants who has a branch in each; nobody: the log gets a decision about nothing
+     * @param leader the base URL of the leader
+     * @param participants the participants with a branch in each transaction; may be empty
      */
     public BulkTransactions(HttpCalls http, URI leader, List<Participant> participants) {
         this.http = http;
@@ -58,9 +58,9 @@ public final class BulkTransactions {
     }
 
     /**
-     * Makes so many, or as many as the time allows.
+     * Commits the given number of transactions, or as many as the time limit allows.
      *
-     * @return the ids of those that were told committed
+     * @return the IDs of the transactions reported as committed
      */
     public Collection<String> make(long count, Duration most) {
         long end = System.nanoTime() + most.toNanos();
@@ -95,7 +95,7 @@ public final class BulkTransactions {
         return commits.isEmpty() ? List.of() : send(commits, "COMMITTED");
     }
 
-    /** The ids of those that now have this outcome; an empty one is none yet. */
+    /** Sends a batch and returns the IDs that have the given outcome. An empty outcome means undecided. */
     private List<String> send(List<BatchRequest.@Nullable Item> items, String outcome) throws IOException {
         HttpCalls.Answer answer = http.post(batches, json.writeValueAsBytes(new BatchRequest(items)));
         List<String> ids = new ArrayList<>();
@@ -111,7 +111,7 @@ public final class BulkTransactions {
                 }
             }
         } catch (JacksonException e) {
-            throw new IOException("The answer to a batch cannot be read: " + e.getOriginalMessage(), e);
+            throw new IOException("Failed to parse the batch response: " + e.getOriginalMessage(), e);
         }
         return ids;
     }

@@ -5,17 +5,17 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A number of calls, made by some callers at once. */
+/** Runs a fixed number of calls concurrently. */
 final class Callers {
 
     private Callers() {}
 
-    /** One call; the number says which, from 0. */
+    /** A call that receives its zero-based index. */
     interface Call {
         void make(long number) throws IOException;
     }
 
-    /** Makes so many calls and returns when all have ended; of one that fails nothing but a line is left. */
+    /** Runs the calls and waits for all of them. A failed call is only logged. */
     static void each(long count, int callers, Call call) {
         AtomicLong numbers = new AtomicLong();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

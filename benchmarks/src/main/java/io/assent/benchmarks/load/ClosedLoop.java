@@ -9,8 +9,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A fixed number of callers, each of which begins its next attempt when its last one has ended. It runs from its
- * creation until it is closed; windows are cut out of it, so that what is in flight at their ends cancels out.
+ * A fixed number of callers, each of which starts an attempt when its previous one ends. The loop runs until it is
+ * closed. Measurement windows are taken while it runs, so in-flight attempts at their edges cancel out.
  */
 public final class ClosedLoop implements AutoCloseable {
 
@@ -24,13 +24,13 @@ public final class ClosedLoop implements AutoCloseable {
     private volatile Tally tally = new Tally();
     private volatile boolean stopped;
 
-    /** Who wants to know of each attempt. */
+    /** A listener for completed attempts. */
     public interface Observer {
 
         /** Does nothing. */
         Observer NONE = (attempt, ended) -> {};
 
-        /** An attempt ended at this {@link System#nanoTime}; called by many threads. */
+        /** Called concurrently when an attempt ends, with the {@link System#nanoTime} of its end. */
         void ended(Attempt attempt, long ended);
     }
 
@@ -58,12 +58,12 @@ public final class ClosedLoop implements AutoCloseable {
         }
     }
 
-    /** Lets the callers work for so long. */
+    /** Lets the callers run for the given duration. */
     public void goOn(Duration time) {
         Polling.pause(time);
     }
 
-    /** What is counted between now and then. */
+    /** Measures a window that starts now. */
     public Measured window(Duration time, Probe probe) {
         Map<String, Double> before = probe.read(true);
         tally = new Tally();
@@ -75,7 +75,7 @@ public final class ClosedLoop implements AutoCloseable {
         return Measured.between(counted, nanos, before, probe.read(false));
     }
 
-    /** One window of a loop that runs for it alone. */
+    /** Starts a loop, measures one window and closes the loop. */
     public static Measured run(Workload workload, int callerCount, Duration warmUp, Duration time, Probe probe) {
         try (ClosedLoop loop = new ClosedLoop(workload, callerCount, Observer.NONE)) {
             loop.goOn(warmUp);
@@ -83,12 +83,12 @@ public final class ClosedLoop implements AutoCloseable {
         }
     }
 
-    /** Lets every caller end its last attempt. */
+    /** Waits for every caller to finish its current attempt. */
     @Override
     public void close() {
         stopped = true;
         Polling.untilPresent(
-                "The end of the last attempts",
+                "Completion of the last attempts",
                 TO_END,
                 Duration.ofMillis(20),
                 () -> running.get() == 0 ? Optional.of(true) : Optional.empty());

@@ -3,7 +3,7 @@ package io.assent.benchmarks.load;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** One word for how a request failed. */
+/** Derives short labels for failed requests. */
 final class Endings {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -11,7 +11,7 @@ final class Endings {
 
     private Endings() {}
 
-    /** The problem type without its prefix, or the status where there is none. */
+    /** Returns the problem type without its prefix, or the status code if there is no problem type. */
     static String of(HttpCalls.Answer answer) {
         String type = typeOf(answer.body());
         return type.startsWith(PREFIX) ? type.substring(PREFIX.length()) : "status " + answer.status();

@@ -22,7 +22,7 @@ import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.Nullable;
 
-/** The generator's HTTP: POSTs that block a virtual thread, never repeated behind its back. */
+/** The load generator's blocking HTTP client. It never retries automatically. */
 public final class HttpCalls implements AutoCloseable {
 
     private static final Timeout CONNECT = Timeout.ofSeconds(2);
@@ -32,9 +32,9 @@ public final class HttpCalls implements AutoCloseable {
     private final CloseableHttpClient http;
 
     /**
-     * A client.
+     * Creates a client.
      *
-     * @param connections how many may be open to one server
+     * @param connections the maximum number of connections per server
      */
     public HttpCalls(int connections) {
         pool = PoolingHttpClientConnectionManagerBuilder.create()
@@ -61,26 +61,25 @@ public final class HttpCalls implements AutoCloseable {
     }
 
     /**
-     * An answer.
+     * An HTTP response.
      *
-     * @param location the header of that name, or null
-     * @param leader the header Assent-Leader, or null
-     * @param links the headers Link
-     * @param body as text
+     * @param location the Location header, or null
+     * @param leader the Assent-Leader header, or null
+     * @param links the Link headers
+     * @param body the body as text
      */
     public record Answer(
             int status, @Nullable String location, @Nullable String leader, List<String> links, String body) {
 
-        /** An answer whose links do not change. */
         public Answer {
             links = List.copyOf(links);
         }
     }
 
     /**
-     * Posts JSON.
+     * Posts a JSON body.
      *
-     * @throws IOException when there is no answer
+     * @throws IOException if no response is received
      */
     public Answer post(URI uri, byte[] body) throws IOException {
         return send(ClassicRequestBuilder.post(uri)
@@ -89,20 +88,20 @@ public final class HttpCalls implements AutoCloseable {
     }
 
     /**
-     * Sends any request.
+     * Sends a request.
      *
-     * @throws IOException when there is no answer
+     * @throws IOException if no response is received
      */
     public Answer send(ClassicHttpRequest request) throws IOException {
         return http.execute(request, HttpCalls::read);
     }
 
-    /** One word for what is wrong with an answer: its problem type, or its status. */
+    /** Returns the failure label of a response: its problem type or status code. */
     public static String wordFor(Answer answer) {
         return Endings.of(answer);
     }
 
-    /** Closes the connections that nobody uses now, so that servers give their memory back. */
+    /** Closes idle connections, so that the servers release their memory. */
     public void closeIdle() {
         pool.closeIdle(TimeValue.ZERO_MILLISECONDS);
     }

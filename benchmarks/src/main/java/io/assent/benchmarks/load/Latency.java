@@ -2,7 +2,7 @@ package io.assent.benchmarks.load;
 
 import org.HdrHistogram.Histogram;
 
-/** A distribution of durations, in milliseconds; all zero when there was none. */
+/** Latency percentiles in milliseconds. All are zero if there were no samples. */
 public record Latency(double p50, double p99, double p999, double max) {
 
     private static final double NANOS_IN_A_MILLI = 1e6;

@@ -4,11 +4,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one window of load showed.
+ * The results of one measurement window.
  *
- * @param tally what was counted
- * @param seconds how long the window was
- * @param change by how much each figure of the probe grew in it
+ * @param tally the counts and latencies
+ * @param seconds the length of the window
+ * @param change the increase of each probe counter during the window
  */
 public record Measured(Tally tally, double seconds, Map<String, Double> change) {
 
@@ -27,12 +27,12 @@ public record Measured(Tally tally, double seconds, Map<String, Double> change) 
         return tally.committed() / seconds;
     }
 
-    /** By how much the figure grew; zero when it is not known. */
+    /** Returns the increase of a counter, or zero if the counter is unknown. */
     public double change(String name) {
         return change.getOrDefault(name, 0.0);
     }
 
-    /** By how much the figures grew whose names begin so, together. */
+    /** Returns the total increase of the counters with the given name prefix. */
     public double changeOfAll(String prefix) {
         return change.entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith(prefix))
@@ -40,12 +40,12 @@ public record Measured(Tally tally, double seconds, Map<String, Double> change) 
                 .sum();
     }
 
-    /** By how much the figure grew for each committed transaction; zero when there was none. */
+    /** Returns the increase of a counter per committed transaction, or zero if none committed. */
     public double perTransaction(String name) {
         return perTransaction(change(name));
     }
 
-    /** The amount for each committed transaction; zero when there was none. */
+    /** Returns the amount per committed transaction, or zero if none committed. */
     public double perTransaction(double amount) {
         long count = tally.committed();
         return count == 0 ? 0 : amount / count;

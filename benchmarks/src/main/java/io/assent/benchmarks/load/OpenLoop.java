@@ -9,12 +9,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Attempts that arrive at a fixed rate, whatever became of the ones before. Latency counts from the moment at which an
- * attempt should have begun, so a server that stalls is charged for everybody who waited (no coordinated omission).
+ * Starts attempts at a fixed rate, regardless of earlier ones. Latency is measured from the scheduled start time, which
+ * avoids coordinated omission.
  */
 public final class OpenLoop {
 
-    /** The ending of an arrival that was not sent, because as many as allowed were in flight. */
+    /** The result label of an attempt that was dropped because the in-flight limit was reached. */
     public static final String NOT_SENT = "not sent: too many in flight";
 
     private static final long TO_END_SECONDS = 90;
@@ -24,10 +24,10 @@ public final class OpenLoop {
     private final int maxInFlight;
 
     /**
-     * A loop.
+     * Creates a loop.
      *
-     * @param rate arrivals per second
-     * @param maxInFlight the most that may be in flight; an arrival beyond it is counted and not sent
+     * @param rate the number of arrivals per second
+     * @param maxInFlight the in-flight limit; further arrivals are counted but not sent
      */
     public OpenLoop(Workload workload, double rate, int maxInFlight) {
         this.workload = workload;
@@ -36,31 +36,33 @@ public final class OpenLoop {
     }
 
     /**
-     * What a run showed.
+     * The results of a run.
      *
-     * @param window of what arrived after the warm-up
-     * @param finished when attempts were committed
-     * @param bad when those should have begun that were not committed, or not within the limit
-     * @param from begin of the window, on the clock of {@link System#nanoTime}
-     * @param to its end
+     * @param window the measurements of the attempts that arrived after the warm-up
+     * @param finished the commit times
+     * @param bad the scheduled start times of the attempts that failed or exceeded the latency limit
+     * @param from the start of the window, as a {@link System#nanoTime} value
+     * @param to the end of the window
      */
     public record Result(Measured window, Timeline finished, Timeline bad, long from, long to) {
 
-        /** Commits per second while the window lasted, whenever they had arrived. */
+        /** Returns the commits per second during the window, regardless of arrival time. */
         public double goodput() {
             return finished.countBetween(from, to) / window.seconds();
         }
 
-        /** How long after its begin the last arrival of the window should have begun that went badly, in seconds. */
+        /**
+         * Returns the seconds from the start of the window to the scheduled start of its last failed or slow attempt.
+         */
         public double secondsUntilWell() {
             return bad.lastBetween(from, to) / 1e9;
         }
     }
 
     /**
-     * Runs it and waits for all that was sent.
+     * Runs the loop and waits for the attempts in flight.
      *
-     * @param limit an attempt that takes longer is bad
+     * @param limit the latency above which an attempt counts as slow
      */
     public Result run(Duration warmUp, Duration time, Duration limit, Probe probe) {
         Run run = new Run(limit.toNanos());

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Transactions that are begun, get their branches, and stay open until they are all aborted. */
+/** Begins transactions, enlists their branches and keeps them open until {@link #abortAll} is called. */
 public final class OpenTransactions {
 
     private static final byte[] NOTHING = "{}".getBytes(StandardCharsets.UTF_8);
@@ -24,10 +24,10 @@ public final class OpenTransactions {
     private final Queue<String> locations = new ConcurrentLinkedQueue<>();
 
     /**
-     * None yet.
+     * Creates an empty set of transactions.
      *
-     * @param leader base URL of the node that leads
-     * @param participants who has a branch in each
+     * @param leader the base URL of the leader
+     * @param participants the participants with a branch in each transaction
      */
     public OpenTransactions(HttpCalls http, URI leader, List<Participant> participants) {
         this.http = http;
@@ -43,9 +43,9 @@ public final class OpenTransactions {
     }
 
     /**
-     * Begins so many.
+     * Begins the given number of transactions.
      *
-     * @return how many are open now
+     * @return the total number of open transactions
      */
     public long begin(long count, int callers) {
         Callers.each(count, callers, number -> {
@@ -63,9 +63,9 @@ public final class OpenTransactions {
     }
 
     /**
-     * Aborts all that are open.
+     * Aborts all open transactions.
      *
-     * @return how many answered that they are aborted
+     * @return the number of confirmed aborts
      */
     public long abortAll(int callers) {
         AtomicLong aborted = new AtomicLong();

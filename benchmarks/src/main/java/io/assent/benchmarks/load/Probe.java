@@ -2,17 +2,17 @@ package io.assent.benchmarks.load;
 
 import java.util.Map;
 
-/** Figures that only grow, read at both ends of a window. */
+/** Reads monotonic counters at the start and end of a measurement window. */
 public interface Probe {
 
     /** A probe that reads nothing. */
     Probe NONE = beginning -> Map.of();
 
     /**
-     * Reads them all.
+     * Reads all counters.
      *
-     * @param beginning whether the window begins now: then the processor times are read last, else first, so that the
-     *     other readings do not count
+     * @param beginning true at the start of a window. CPU times are read last at the start and first at the end, to
+     *     exclude the cost of the other readings
      */
     Map<String, Double> read(boolean beginning);
 }

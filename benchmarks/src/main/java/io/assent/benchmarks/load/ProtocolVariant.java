@@ -1,16 +1,16 @@
 package io.assent.benchmarks.load;
 
-/** A protocol in one way in which it can be used. */
+/** A commit protocol together with the way its votes are collected. */
 public enum ProtocolVariant {
-    /** Votes are asked for, the decision is replicated. */
+    /** The coordinator requests the votes and replicates the decision. */
     TWO_PHASE("two-phase", "TWO_PHASE"),
-    /** The initiator hands the votes over with its request to commit, so that nobody is asked. */
+    /** The initiator includes the votes in its commit request, so no PREPARE is sent. */
     VOTES_HANDED_OVER("two-phase, votes handed over", "TWO_PHASE"),
     /** The decision is replicated, and known to all participants before the first of them commits. */
     THREE_PHASE("three-phase", "THREE_PHASE"),
-    /** Participants bring their votes to the acceptors themselves. */
+    /** Participants send their votes directly to the acceptors. */
     PAXOS_COMMIT("Paxos Commit", "PAXOS_COMMIT"),
-    /** The leader brings the votes of participants that only answer it to the acceptors. */
+    /** The leader relays the participants' votes to the acceptors. */
     VOTES_RELAYED("Paxos Commit, votes relayed", "PAXOS_COMMIT");
 
     private final String title;
@@ -21,7 +21,7 @@ public enum ProtocolVariant {
         this.protocol = protocol;
     }
 
-    /** What people call it. */
+    /** Returns the display name. */
     public String title() {
         return title;
     }
@@ -31,12 +31,12 @@ public enum ProtocolVariant {
         return protocol;
     }
 
-    /** Whether a request to commit carries the votes. */
+    /** Returns whether the commit request includes the votes. */
     boolean handsVotesOver() {
         return this == VOTES_HANDED_OVER;
     }
 
-    /** Whether its participants bring their votes to the acceptors themselves. */
+    /** Returns whether participants send their votes directly to the acceptors. */
     public boolean votesDirectly() {
         return this == PAXOS_COMMIT;
     }

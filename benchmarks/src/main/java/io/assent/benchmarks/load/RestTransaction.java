@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * One transaction over the wire, as an initiator does it: begin, and commit with its branches; the answer comes when
- * all have acknowledged. Requests go to the leader, which answers name, and to the next node when one fails.
+ * Runs a transaction through the REST API: a begin request, then a commit request that returns when all branches have
+ * acknowledged. Requests go to the leader named in responses, or to the next node after a failure.
  */
 public final class RestTransaction implements Workload {
 
@@ -31,25 +31,25 @@ public final class RestTransaction implements Workload {
     private final AtomicInteger node = new AtomicInteger();
 
     /**
-     * What the initiator asks for.
+     * The options of a transaction.
      *
-     * @param variant by which protocol, and how
-     * @param branches how many it has
-     * @param patience for how long a begin or a commit that found no leader is repeated; zero: never
+     * @param variant the protocol variant
+     * @param branches the number of branches
+     * @param patience how long to retry a begin or commit request that finds no leader; zero disables retries
      */
     public record Terms(ProtocolVariant variant, int branches, Duration patience) {
 
-        /** Two branches, and the protocol that is used when none is named. */
+        /** Returns the options for two branches and two-phase commit. */
         public static Terms twoPhase(Duration patience) {
             return new Terms(ProtocolVariant.TWO_PHASE, 2, patience);
         }
     }
 
     /**
-     * Transactions between neighbours in a list of participants.
+     * Creates a workload whose transactions use adjacent participants in the list.
      *
-     * @param nodes base URLs of the coordinators
-     * @param participants at least as many as a transaction has branches
+     * @param nodes the base URLs of the coordinators
+     * @param participants at least one participant for each branch
      */
     public RestTransaction(HttpCalls http, List<URI> nodes, List<Participant> participants, Terms terms) {
         this.http = http;
@@ -73,7 +73,7 @@ public final class RestTransaction implements Workload {
                 participant.id(),
                 participant.endpoint().toString(),
                 null,
-                // What is named changes the bytes of a request; two-phase is spoken by whoever names nothing.
+                // Two-phase commit is the default. Omit it so that the request has its usual size.
                 variant.protocol().equals("TWO_PHASE") ? null : List.of(variant.protocol()),
                 null,
                 null,
@@ -96,7 +96,7 @@ public final class RestTransaction implements Workload {
         return new Attempt(committed.failure(), id, System.nanoTime() - since);
     }
 
-    /** An answer, or none; and in a word what is wrong with it, {@link Attempt#COMMITTED} when nothing is. */
+    /** A response, if any, and its failure label, which is {@link Attempt#COMMITTED} on success. */
     private record Step(HttpCalls.@Nullable Answer answer, String failure) {}
 
     private Step step(String path, byte[] body, long patientUntil) {

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** What was counted of the attempts of one window; any thread may add. */
+/** Thread-safe counts and latencies of the attempts in one window. */
 public final class Tally {
 
     private static final int DIGITS = 3;
@@ -18,9 +18,9 @@ public final class Tally {
     private final Histogram refused = new ConcurrentHistogram(DIGITS);
 
     /**
-     * Adds one.
+     * Records an attempt.
      *
-     * @param nanos how long it took, from when it should have begun
+     * @param nanos its latency, measured from the scheduled start
      */
     public void add(Attempt attempt, long nanos) {
         endings.computeIfAbsent(attempt.ending(), ending -> new LongAdder()).increment();
@@ -32,23 +32,23 @@ public final class Tally {
         }
     }
 
-    /** Notes something that has no duration, such as an arrival that was not sent. */
+    /** Counts a result that has no latency, such as a dropped arrival. */
     public void note(String ending) {
         endings.computeIfAbsent(ending, unused -> new LongAdder()).increment();
     }
 
-    /** How many went well. */
+    /** Returns the number of committed attempts. */
     public long committed() {
         return count(Attempt.COMMITTED);
     }
 
-    /** How many ended so. */
+    /** Returns the number of attempts with the given result label. */
     public long count(String ending) {
         LongAdder adder = endings.get(ending);
         return adder == null ? 0 : adder.sum();
     }
 
-    /** How many ended otherwise than well, by ending. */
+    /** Returns the number of failed attempts by result label. */
     public Map<String, Long> failures() {
         Map<String, Long> failures = new TreeMap<>();
         endings.forEach((ending, count) -> {
@@ -59,17 +59,17 @@ public final class Tally {
         return failures;
     }
 
-    /** How long those took that went well. */
+    /** Returns the latency of the committed attempts. */
     public Latency latency() {
         return Latency.of(committed);
     }
 
-    /** How long the last request took of those that went well. */
+    /** Returns the latency of the last request of each committed attempt. */
     public Latency lastStepLatency() {
         return Latency.of(lastSteps);
     }
 
-    /** How long a refusal took. */
+    /** Returns the latency of the rejected attempts. */
     public Latency refusalLatency() {
         return Latency.of(refused);
     }

@@ -4,24 +4,24 @@ import java.util.Arrays;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** When things happened, on the clock of {@link System#nanoTime}; any thread may add. */
+/** A thread-safe collection of event times, as {@link System#nanoTime} values. */
 public final class Timeline {
 
     private final Queue<Long> moments = new ConcurrentLinkedQueue<>();
 
-    /** Adds a moment. */
+    /** Records an event. */
     public void add(long nanoTime) {
         moments.add(nanoTime);
     }
 
-    /** How many moments lie in the window. */
+    /** Returns the number of events in the window. */
     public long countBetween(long from, long to) {
         return moments.stream()
                 .filter(moment -> moment - from >= 0 && moment - to < 0)
                 .count();
     }
 
-    /** How long after the begin of the window its last moment lies, in nanoseconds; zero when there is none. */
+    /** Returns the nanoseconds from the start of the window to its last event, or zero if it has none. */
     public long lastBetween(long from, long to) {
         return moments.stream()
                 .filter(moment -> moment - from >= 0 && moment - to < 0)
@@ -30,11 +30,7 @@ public final class Timeline {
                 .orElse(0);
     }
 
-    /**
-     * The longest time without a moment in the window, which itself counts as if there were moments at its ends.
-     *
-     * @return nanoseconds
-     */
+    /** Returns the longest gap between events, in nanoseconds. The window's edges count as events. */
     public long longestGap(long from, long to) {
         long[] inside = moments.stream()
                 .mapToLong(moment -> moment - from)

@@ -1,12 +1,12 @@
 package io.assent.benchmarks.load;
 
-/** One kind of work that is done again and again, by many callers at once. */
+/** An operation that many callers run concurrently. */
 public interface Workload {
 
     /**
-     * Does it once and returns when it has ended, well or not; never throws.
+     * Runs the operation once. Failures are returned, never thrown.
      *
-     * @param number which one it is, from 0
+     * @param number the zero-based index of the attempt
      */
     Attempt attempt(long number);
 }

@@ -1,4 +1,4 @@
-/** The load: transactions, the rates at which they come, and what is counted of them. */
+/** Workloads, open and closed load loops, and their statistics. */
 @NullMarked
 package io.assent.benchmarks.load;
 

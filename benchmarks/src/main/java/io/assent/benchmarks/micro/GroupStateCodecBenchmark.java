@@ -17,7 +17,9 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** A snapshot of 100,000 finished and 1,000 open transfers: applying stands still while one is written. */
+/**
+ * Measures snapshots of 100,000 finished and 1,000 open transfers. A replica applies no records while it writes one.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -14,13 +14,13 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** One batch to bytes, as the leader does it, and back, as every replica does it. */
+/** Measures encoding a batch of log records on the leader and decoding it on a replica. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class LogRecordCodecBenchmark {
 
-    /** Records in a batch; 128 is the most. */
+    /** The number of records in a batch, at most 128. */
     @Param({"1", "12", "128"})
     public int records;
 

@@ -28,7 +28,9 @@ import org.openjdk.jmh.annotations.State;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The JSON between coordinator and participant, both directions at both ends, with a mapper set up as theirs. */
+/**
+ * Measures JSON encoding and decoding of participant messages and replies, with a mapper configured as in production.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -36,7 +38,7 @@ public class MessageJsonBenchmark {
 
     private static final long NOW = 1_800_000_000_000L;
 
-    /** Messages in one request; half of them PREPARE, half COMMIT, where there is more than one. */
+    /** The number of messages in a request. A batch is half PREPARE and half COMMIT. */
     @Param({"1", "16"})
     public int messages;
 

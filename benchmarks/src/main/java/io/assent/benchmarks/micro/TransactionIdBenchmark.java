@@ -9,7 +9,7 @@ import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
-/** What an id costs: once to issue it, and each time that it comes in as text. */
+/** Measures issuing, formatting and parsing a transaction ID. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -31,7 +31,7 @@ public class TransactionIdBenchmark {
         return TransactionId.parse(text);
     }
 
-    /** An id keeps its text, so a fresh one is written. */
+    /** Formats a new ID each time, because an ID caches its text. */
     @Benchmark
     public String write() {
         return TransactionId.ofBytes(bytes).toString();

@@ -14,7 +14,7 @@ import io.assent.protocol.state.SlotRange;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The transfers of money that every benchmark measures: two banks, one leader, one term. */
+/** Test data for the microbenchmarks: transfers between two banks, under one leader in one term. */
 public final class Transfers {
 
     /** The only term of these benchmarks. */
@@ -28,7 +28,7 @@ public final class Transfers {
             Member.of("bank-a", "http://127.0.0.1:8091/assent/v1/branches").withWork("k3v9q1c7", 2),
             Member.of("bank-b", "http://127.0.0.1:8092/assent/v1/branches").withWork("m8t2x5d4", 2));
 
-    /** The same branches as the initiator names them. */
+    /** The same branches as they appear in a commit request. */
     static final List<CommitMember> BRANCHES =
             MEMBERS.stream().map(CommitMember::of).toList();
 
@@ -67,7 +67,7 @@ public final class Transfers {
         records(id(sequence)).forEach(record -> state.apply(record, TERM));
     }
 
-    /** What the log learns of one transfer, in its order: intent, decision, acknowledgement. */
+    /** Returns the log records of one transfer in order: intent, decision, acknowledgement. */
     static List<LogRecord> records(TransactionId id) {
         return List.of(enrolled(id), decided(id), acknowledged(id));
     }
@@ -85,7 +85,7 @@ public final class Transfers {
                 id, MEMBERS.stream().map(Member::participant).toList());
     }
 
-    /** A batch of records as a busy leader hands it over: each kind of a third of the transfers. */
+    /** Returns a batch typical of a busy leader, in which each record type makes up a third. */
     static List<LogRecord> batch(int size) {
         return Stream.iterate(0L, n -> n + 1)
                 .flatMap(n -> records(id(n)).stream())

@@ -22,7 +22,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** Every step of a whole transfer at its leader: begin, commit, two votes, two acknowledgements, three records. */
+/** Measures a whole transfer on the leader: begin, commit, two votes, two acknowledgements and three records. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -42,13 +42,13 @@ public class TwoPhaseCoordinatorBenchmark {
         }
     }
 
-    /** The role alone: the facts are those that the log would answer. */
+    /** Measures the role alone, with the facts that the log would return. */
     @Benchmark
     public CoordinatorRole role() {
         return transfer(ids[next++ & (IDS - 1)], null);
     }
 
-    /** The role, and the state that each replica computes. */
+    /** Measures the role together with the replicated state. */
     @Benchmark
     public CoordinatorRole roleAndState() {
         if ((next & (IDS - 1)) == 0) {
@@ -63,7 +63,7 @@ public class TwoPhaseCoordinatorBenchmark {
         return settle(asked, log);
     }
 
-    /** Answers every message and applies every record until nothing is left to do. */
+    /** Replies to every message and applies every record until no work remains. */
     private static CoordinatorRole settle(Step step, @Nullable GroupState log) {
         CoordinatorRole role = step.next();
         for (LogRecord.OfTransaction record : step.append()) {

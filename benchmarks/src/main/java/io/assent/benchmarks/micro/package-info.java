@@ -1,4 +1,4 @@
-/** What the pure core and the codecs cost, one call at a time (JMH). */
+/** JMH microbenchmarks of the protocol core and the codecs. */
 @NullMarked
 package io.assent.benchmarks.micro;
 

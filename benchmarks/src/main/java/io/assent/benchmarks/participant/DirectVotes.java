@@ -24,9 +24,9 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Brings votes to the acceptors that a PREPARE names, as a participant does that speaks Paxos Commit itself: to the
- * first F+1 of 2F+1, at once and beside the answer to the leader. A vote that is not accepted is not brought to the
- * others, as nothing fails while delays are measured; the first one is told in the log of the process.
+ * Sends votes to the first F+1 of the 2F+1 acceptors named in a PREPARE, in parallel with the reply to the leader, as a
+ * Paxos Commit participant does. There is no fallback to the other acceptors, because the benchmark injects no
+ * failures. The first vote that is not accepted is logged.
  */
 final class DirectVotes {
 
@@ -40,13 +40,13 @@ final class DirectVotes {
             .build();
     private final AtomicBoolean told = new AtomicBoolean();
 
-    /** Whether this message asks for a vote that acceptors are to have. */
+    /** Returns whether the message requests a vote that must be sent to acceptors. */
     static boolean isAskedFor(MessageForm message) {
         List<AcceptorAddress> acceptors = message.acceptors();
         return "PREPARE".equals(message.type()) && acceptors != null && !acceptors.isEmpty();
     }
 
-    /** Sends a YES to each of these PREPAREs, one request to each acceptor, and returns at once. */
+    /** Sends a YES vote for each PREPARE asynchronously, in one request per acceptor. */
     void cast(List<MessageForm> prepares) {
         Map<AcceptorAddress, List<VotesForm.Item>> votes = new LinkedHashMap<>();
         for (MessageForm prepare : prepares) {
@@ -90,7 +90,7 @@ final class DirectVotes {
                     .count();
             return accepted == votes ? "" : accepted + " of " + votes;
         } catch (JacksonException e) {
-            return "not an answer to votes";
+            return "invalid response to votes";
         }
     }
 }

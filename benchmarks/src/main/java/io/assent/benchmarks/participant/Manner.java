@@ -1,14 +1,14 @@
 package io.assent.benchmarks.participant;
 
-/** How a participant answers; the first part of its endpoint's path says it. */
+/** The response behavior of a participant, selected by the first segment of its endpoint path. */
 public enum Manner {
-    /** At once. */
+    /** Responds immediately. */
     PROMPT("/participants"),
-    /** At once, and it also brings its votes to the acceptors that a PREPARE names (Paxos Commit). */
+    /** Responds immediately and also sends its votes to the acceptors (Paxos Commit). */
     DIRECT("/direct"),
-    /** After two seconds. */
+    /** Responds after two seconds. */
     SLOW("/slow"),
-    /** At once, but never to a COMMIT: whatever it has voted for stays in doubt. */
+    /** Responds immediately, but never acknowledges COMMIT, so its transactions stay in doubt. */
     SILENT("/silent");
 
     private final String path;
@@ -17,7 +17,7 @@ public enum Manner {
         this.path = path;
     }
 
-    /** The path below which every path is an endpoint of this manner. */
+    /** Returns the path prefix of the endpoints with this behavior. */
     String path() {
         return path;
     }

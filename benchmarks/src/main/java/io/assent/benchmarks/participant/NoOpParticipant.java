@@ -10,17 +10,17 @@ import org.apache.catalina.Wrapper;
 import org.apache.catalina.startup.Tomcat;
 
 /**
- * A process that stands for any number of participants: each path below that of a {@link Manner} is an endpoint. It
- * writes its port to its output and ends when its input ends, so it cannot outlive who started it.
+ * A process that simulates any number of participants. Every path under a {@link Manner} prefix is an endpoint. It
+ * prints its port and exits when standard input is closed, so it cannot outlive its parent.
  */
 public final class NoOpParticipant {
 
-    /** Path under which it tells how many requests and messages it has received. */
+    /** The path that reports the number of requests and messages received. */
     public static final String COUNTS = "/counts";
 
     private NoOpParticipant() {}
 
-    /** Runs one on any port of loopback. */
+    /** Starts the server on an ephemeral loopback port. */
     public static void main(String[] arguments) throws LifecycleException, IOException {
         Tomcat tomcat = new Tomcat();
         tomcat.setBaseDir(temporaryDirectory().toString());

@@ -10,7 +10,7 @@ import java.util.Optional;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What a participant answers that does nothing: YES to PREPARE, ACK to everything else. */
+/** The replies of a no-op participant: YES to PREPARE and ACK to every other message. */
 public final class NoOpReplies {
 
     static final JsonMapper JSON = JsonMapper.builder()
@@ -21,17 +21,17 @@ public final class NoOpReplies {
     private NoOpReplies() {}
 
     /**
-     * The answer to a batch of messages.
+     * The response to a batch.
      *
-     * @param messages how many there were
-     * @param body the answer, in JSON
+     * @param messages the number of messages in the batch
+     * @param body the JSON response body
      */
     public record Answered(int messages, String body) {}
 
     /**
-     * Answers a batch as it came.
+     * Returns the response to a JSON batch.
      *
-     * @throws tools.jackson.core.JacksonException when it is none
+     * @throws tools.jackson.core.JacksonException if the text is not a valid batch
      */
     public static Answered to(String batch) {
         List<MessageForm> messages = messages(batch);
@@ -46,9 +46,9 @@ public final class NoOpReplies {
     }
 
     /**
-     * The answer to one message.
+     * Returns the reply to one message.
      *
-     * @param direct whether the vote is brought to the acceptors as well
+     * @param direct whether the vote is also sent to the acceptors
      */
     static ReplyForm to(MessageForm message, boolean direct) {
         boolean prepare = "PREPARE".equals(message.type());

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.core.JacksonException;
 
-/** Answers a batch of messages in the {@link Manner} of the endpoint: PREPARE with YES, everything else with ACK. */
+/** Replies YES to PREPARE and ACK to every other message, in the {@link Manner} of the endpoint. */
 final class NoOpServlet extends HttpServlet {
 
     private static final Duration SLOWNESS = Duration.ofSeconds(2);
@@ -22,7 +22,7 @@ final class NoOpServlet extends HttpServlet {
     private final LongAdder messages = new LongAdder();
     private final transient DirectVotes votes = new DirectVotes();
 
-    /** What it tells of itself. */
+    /** The number of requests and messages received. */
     record Counts(long requests, long messages) {}
 
     @Override

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The process of the no-op participants, as its parent sees it. */
+/** A handle to the process that runs the no-op participants. */
 public final class Participants implements AutoCloseable {
 
     private final ChildProcess process;
@@ -23,7 +23,7 @@ public final class Participants implements AutoCloseable {
         this.base = base;
     }
 
-    /** Starts it on the generator's core. */
+    /** Starts the process on the generator's core. */
     public static Participants start(Pinning pinning, Control control, Path directory) {
         List<String> command = pinning.on(
                 pinning.generator(),
@@ -32,7 +32,7 @@ public final class Participants implements AutoCloseable {
         return new Participants(process, control, URI.create("http://127.0.0.1:" + process.readLine()));
     }
 
-    /** This many participants, each with an endpoint of its own. */
+    /** Returns the given number of participants, each with its own endpoint. */
     public List<Participant> named(int count, Manner manner) {
         return IntStream.range(0, count)
                 .mapToObj(n -> "bank-" + n)
@@ -40,23 +40,22 @@ public final class Participants implements AutoCloseable {
                 .toList();
     }
 
-    /** A participant and where it is reached. */
+    /** A participant's ID and endpoint. */
     public record Participant(String id, URI endpoint) {}
 
-    /** What they have received so far; zeros when they do not answer. */
+    /** Returns the counts received so far, or zeros if the process does not respond. */
     public Received received() {
         return control.get(base.resolve(NoOpParticipant.COUNTS), Received.class).orElse(new Received(0, 0));
     }
 
-    /** Requests and the messages in them. */
+    /** The number of requests and of the messages in them. */
     public record Received(long requests, long messages) {}
 
-    /** Id of the process. */
     public long pid() {
         return process.pid();
     }
 
-    /** Processor time of the process. */
+    /** Returns the CPU time of the process. */
     public Duration cpu() {
         return process.cpu();
     }

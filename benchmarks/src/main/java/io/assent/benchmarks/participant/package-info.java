@@ -1,4 +1,4 @@
-/** The participants of a measurement: they vote YES and acknowledge, and do nothing else. */
+/** No-op participants that only vote YES and acknowledge. */
 @NullMarked
 package io.assent.benchmarks.participant;
 

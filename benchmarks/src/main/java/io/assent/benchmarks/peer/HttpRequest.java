@@ -8,19 +8,19 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as a server reads it that does next to nothing.
+ * An HTTP request as parsed by the minimal participant server.
  *
- * @param method its first word
- * @param body all of it
+ * @param method the HTTP method
+ * @param body the complete body
  */
 record HttpRequest(String method, String body) {
 
     private static final String LENGTH = "content-length:";
 
     /**
-     * Reads the next one of a connection; null when there is none.
+     * Reads the next request from a connection, or returns null at the end of the stream.
      *
-     * @throws IOException when it ends in the middle
+     * @throws IOException if the request is truncated
      */
     static @Nullable HttpRequest read(InputStream input) throws IOException {
         String first = line(input);

@@ -15,8 +15,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Participants in this process that promise to commit and acknowledge, and do nothing else. They speak the protocol of
- * Assent and that of REST-AT, by the same thin server, so that both coordinators call the same.
+ * No-op participants in this process. One minimal server handles both Assent's protocol and REST-AT, so that both
+ * coordinators have the same participant overhead.
  */
 public final class InProcessParticipants implements AutoCloseable {
 
@@ -26,17 +26,17 @@ public final class InProcessParticipants implements AutoCloseable {
     private final ExecutorService connections = Executors.newVirtualThreadPerTaskExecutor();
     private final LongAdder messages = new LongAdder();
 
-    /** Starts them on any port of loopback. */
+    /** Starts the server on an ephemeral loopback port. */
     public InProcessParticipants() throws IOException {
         connections.execute(this::accept);
     }
 
-    /** Any path below this is the endpoint of a participant. */
+    /** Returns the base URL. Every path under it is a participant endpoint. */
     public URI base() {
         return URI.create("http://127.0.0.1:" + server.getLocalPort() + "/");
     }
 
-    /** How many messages they have received: each of a batch counts. */
+    /** Returns the number of messages received, counting each message of a batch. */
     public long messages() {
         return messages.sum();
     }
@@ -49,7 +49,7 @@ public final class InProcessParticipants implements AutoCloseable {
             }
         } catch (IOException e) {
             if (!server.isClosed()) {
-                throw new IllegalStateException("The participants take no more connections", e);
+                throw new IllegalStateException("The participant server failed to accept a connection", e);
             }
         }
     }
@@ -63,7 +63,7 @@ public final class InProcessParticipants implements AutoCloseable {
                 output.write(answer(request));
             }
         } catch (IOException e) {
-            // Who leaves in the middle of a request, or before its answer, wants nothing more.
+            // The client disconnected, so no response is needed.
         }
     }
 
@@ -74,7 +74,7 @@ public final class InProcessParticipants implements AutoCloseable {
             return response("application/json", answered.body());
         }
         messages.increment();
-        // REST-AT names the state that it wants, and expects to be told that it is reached.
+        // REST-AT sends the target status and expects the same status in the response.
         return response("application/txstatus", request.body());
     }
 
@@ -84,7 +84,7 @@ public final class InProcessParticipants implements AutoCloseable {
         return (head + body).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Takes no more connections and ends those that are there. */
+    /** Stops accepting connections and closes the open ones. */
     @Override
     public void close() throws IOException {
         server.close();

@@ -23,9 +23,9 @@ public final class RestAtServer implements AutoCloseable {
     }
 
     /**
-     * Starts it on all cores and returns when it is ready.
+     * Starts the process on all cores and waits until it is ready.
      *
-     * @param directory for its data and its log
+     * @param directory the directory for its data and log
      */
     public static RestAtServer start(PeerProgram program, Pinning pinning, Path directory) {
         int port = Ports.free();
@@ -34,17 +34,17 @@ public final class RestAtServer implements AutoCloseable {
         return new RestAtServer(new ChildProcess("narayana-rest-at", command, directory).startPiped(), port);
     }
 
-    /** Where transactions begin. */
+    /** Returns the URL for beginning transactions. */
     public URI url() {
         return url;
     }
 
-    /** How its journal writes: libaio or NIO. */
+    /** Returns the journal's I/O mode: libaio or NIO. */
     public String journal() {
         return journal;
     }
 
-    /** User and system time of it. */
+    /** Returns the CPU time of the process. */
     public Duration cpu() {
         return process.cpu();
     }

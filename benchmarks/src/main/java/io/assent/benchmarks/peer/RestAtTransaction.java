@@ -12,11 +12,10 @@ import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
 
 /**
- * One transaction with two participants by REST-AT: begin, enlist each, commit; the answer comes when both have
- * committed.
+ * Runs a REST-AT transaction: begin, enlist two participants, and commit. The commit returns when both have committed.
  *
- * @param coordinator URL at which transactions begin
- * @param participants base URL of all participants
+ * @param coordinator the URL for beginning transactions
+ * @param participants the base URL of the participants
  */
 public record RestAtTransaction(HttpCalls http, URI coordinator, URI participants) implements Workload {
 
@@ -65,7 +64,7 @@ public record RestAtTransaction(HttpCalls http, URI coordinator, URI participant
         return link(answer.links(), relation);
     }
 
-    /** The address of this relation among {@code Link} headers. */
+    /** Returns the target of the given relation in the {@code Link} headers. */
     static URI link(List<String> headers, String relation) throws IOException {
         Pattern pattern = Pattern.compile("<([^>]*)>\\s*;\\s*rel=\"?" + Pattern.quote(relation) + "\"?(?:[;,\\s]|$)");
         for (String header : headers) {

@@ -14,7 +14,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 
-/** One transaction with two branches by the SDK, as a service that has called two participants. */
+/** Runs a transaction with two branches through the SDK, like a service that has called two participants. */
 public final class SdkTransaction implements Workload {
 
     private static final Duration CONNECT = Duration.ofSeconds(2);
@@ -26,10 +26,10 @@ public final class SdkTransaction implements Workload {
     private final List<BranchMember> members;
 
     /**
-     * Transactions of one service.
+     * Creates the workload.
      *
-     * @param coordinators base URLs of all nodes
-     * @param participants who has a branch in each
+     * @param coordinators the base URLs of all nodes
+     * @param participants the participants with a branch in each transaction
      */
     public SdkTransaction(List<URI> coordinators, List<Participant> participants) {
         RestCoordinatorClient client = new RestCoordinatorClient(coordinators, null, CONNECT, ANSWER);

@@ -1,4 +1,4 @@
-/** Assent by its SDK and Narayana by REST-AT as loads, with participants in the same process. */
+/** Workloads that compare the Assent SDK with Narayana REST-AT, using in-process participants. */
 @NullMarked
 package io.assent.benchmarks.peer;
 

@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How coordinators are started.
+ * Describes how to start the coordinators.
  *
  * @param jar the executable coordinator
- * @param nodes how many
- * @param jvm options of their JVM
- * @param arguments further arguments of each
+ * @param nodes the number of nodes
+ * @param jvm the JVM options
+ * @param arguments additional arguments for each node
  */
 public record ClusterSettings(Path jar, int nodes, List<String> jvm, List<String> arguments, Pinning pinning) {
     public ClusterSettings {
@@ -18,7 +18,7 @@ public record ClusterSettings(Path jar, int nodes, List<String> jvm, List<String
         arguments = List.copyOf(arguments);
     }
 
-    /** The same with one more argument. */
+    /** Returns a copy with one more argument. */
     public ClusterSettings and(String argument) {
         List<String> all = new ArrayList<>(arguments);
         all.add(argument);

@@ -11,7 +11,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Questions to the processes beside the load: rare, and never measured. */
+/** An HTTP client for occasional control requests, which are not measured. */
 public final class Control {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -24,22 +24,22 @@ public final class Control {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
-    /** The body of a 200, or nothing. */
+    /** Returns the body of a successful GET, or empty. */
     public Optional<String> get(URI uri) {
         return send(HttpRequest.newBuilder(uri).timeout(PATIENCE).build());
     }
 
-    /** The object in the body of a 200, or nothing. */
+    /** Returns the parsed body of a successful GET, or empty. */
     public <T> Optional<T> get(URI uri, Class<T> type) {
         return get(uri).flatMap(body -> read(body, type));
     }
 
-    /** The object in the body of a 200 to a POST, or nothing. */
+    /** Returns the parsed body of a successful POST, or empty. */
     public <T> Optional<T> post(URI uri, Object body, Class<T> type) {
         return exchange(uri, "POST", body).flatMap(answer -> read(answer, type));
     }
 
-    /** The body of a success of the method with this body, or nothing. */
+    /** Sends a request and returns the response body, or empty if the request failed. */
     public Optional<String> exchange(URI uri, String method, Object body) {
         return send(HttpRequest.newBuilder(uri)
                 .timeout(PATIENCE)

@@ -29,9 +29,9 @@ public final class CoordinatorCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a cluster and returns when it is ready and has a leader.
+     * Starts a cluster and waits until it is ready and has a leader.
      *
-     * @param directory for data and logs, which must exist
+     * @param directory an existing directory for data and logs
      */
     public static CoordinatorCluster start(ClusterSettings settings, Control control, Path directory) {
         CoordinatorCluster cluster = new CoordinatorCluster(settings, control, directory);
@@ -59,7 +59,7 @@ public final class CoordinatorCluster implements AutoCloseable {
         return nodes.stream().map(CoordinatorNode::url).toList();
     }
 
-    /** The node that leads the group, as it says itself; waited for. */
+    /** Waits until a node reports that it is the leader, and returns that node. */
     public CoordinatorNode leader() {
         return Polling.untilPresent(
                 "A leader",
@@ -73,7 +73,7 @@ public final class CoordinatorCluster implements AutoCloseable {
                         .findFirst());
     }
 
-    /** The index of the last entry of the log at its leader. */
+    /** Returns the index of the leader's last log entry. */
     public long lastIndex() {
         CoordinatorNode leader = leader();
         return group(leader).stream()
@@ -85,7 +85,7 @@ public final class CoordinatorCluster implements AutoCloseable {
                 .orElse(0L);
     }
 
-    /** Returns when every running replica has nearly all that the leader has. */
+    /** Waits until every running replica has nearly caught up with the leader. */
     public void awaitCaughtUp() {
         Polling.untilPresent(
                 "All replicas having caught up",
@@ -105,13 +105,13 @@ public final class CoordinatorCluster implements AutoCloseable {
                 .findFirst();
     }
 
-    /** What the metrics page of a node tells. */
+    /** Returns the Prometheus metrics of a node. */
     public Metrics metrics(CoordinatorNode node) {
         return Metrics.parse(
                 control.get(node.url().resolve("/actuator/prometheus")).orElse(""));
     }
 
-    /** Moves all nodes to these cores. */
+    /** Pins all nodes to the given cores. */
     public void moveTo(String cores) {
         nodes.stream()
                 .filter(CoordinatorNode::isRunning)

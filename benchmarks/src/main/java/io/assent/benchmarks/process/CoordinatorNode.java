@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One coordinator process of a cluster; it can be killed and started again on its data. */
+/** One coordinator process. It can be killed and restarted with its existing data. */
 public final class CoordinatorNode implements AutoCloseable {
 
     private static final String HOST = "127.0.0.1";
@@ -21,26 +21,26 @@ public final class CoordinatorNode implements AutoCloseable {
     private @Nullable ChildProcess process;
 
     /**
-     * A node that is not started.
+     * Creates a node without starting it.
      *
-     * @param directory for its data and log, which must exist
+     * @param directory an existing directory for its data and log
      */
     CoordinatorNode(String id, Path directory) {
         this.id = id;
         this.directory = directory;
     }
 
-    /** Its id in the cluster. */
+    /** Returns the node ID. */
     public String id() {
         return id;
     }
 
-    /** Base URL of its REST API. */
+    /** Returns the base URL of the REST API. */
     public URI url() {
         return URI.create("http://" + HOST + ":" + restPort);
     }
 
-    /** How it is started, with all nodes of the cluster, its own included. */
+    /** Builds the command line. The list of nodes must include this node. */
     void configure(ClusterSettings settings, List<CoordinatorNode> nodes) {
         List<String> arguments = new ArrayList<>(List.of(
                 "--server.address=" + HOST,
@@ -60,17 +60,16 @@ public final class CoordinatorNode implements AutoCloseable {
                 directory);
     }
 
-    /** Starts it; it is not ready yet. */
+    /** Starts the process without waiting for readiness. */
     public void start() {
         configured().start();
     }
 
-    /** Whether its process runs. */
     public boolean isRunning() {
         return process != null && process.isAlive();
     }
 
-    /** Returns when it says that it is ready. */
+    /** Waits until the node reports that it is ready. */
     public void awaitReady(Control control) {
         configured()
                 .awaitReady(
@@ -87,17 +86,16 @@ public final class CoordinatorNode implements AutoCloseable {
         return present;
     }
 
-    /** Its process id. */
     public long pid() {
         return configured().pid();
     }
 
-    /** User and system time of its process since that started. */
+    /** Returns the CPU time of the process since it started. */
     public Duration cpu() {
         return configured().cpu();
     }
 
-    /** Ends it without a word. */
+    /** Kills the process without a graceful shutdown. */
     public void kill() {
         configured().kill();
     }

@@ -9,20 +9,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a JVM holds at one moment.
+ * The resources that a JVM holds at one moment.
  *
- * @param threads threads of the operating system
- * @param files open file handles, sockets included
- * @param liveBytes live objects of its heap, after a full collection
+ * @param threads the number of operating system threads
+ * @param files the number of open file descriptors, including sockets
+ * @param liveBytes the live heap size after a full collection
  */
 public record Footprint(long threads, long files, long liveBytes) {
 
     private static final long KIB = 1024;
 
     /**
-     * Looks at a process; makes it collect its garbage.
+     * Measures a process, which triggers a full garbage collection.
      *
-     * @throws IllegalStateException where there is no {@code /proc}, or no such process
+     * @throws IllegalStateException if {@code /proc} or the process does not exist
      */
     public static Footprint of(long pid) {
         try {
@@ -34,9 +34,9 @@ public record Footprint(long threads, long files, long liveBytes) {
     }
 
     /**
-     * How many file handles a process has open.
+     * Returns the number of open file descriptors of a process.
      *
-     * @throws IllegalStateException where there is no {@code /proc}, or no such process
+     * @throws IllegalStateException if {@code /proc} or the process does not exist
      */
     public static long openFiles(long pid) {
         try (Stream<Path> handles = Files.list(directory(pid).resolve("fd"))) {
@@ -47,9 +47,9 @@ public record Footprint(long threads, long files, long liveBytes) {
     }
 
     /**
-     * Bytes of a process that are in memory, its code and stacks included.
+     * Returns the resident set size of a process in bytes.
      *
-     * @throws IllegalStateException where there is no {@code /proc}, or no such process
+     * @throws IllegalStateException if {@code /proc} or the process does not exist
      */
     public static long residentBytes(long pid) {
         try {
@@ -64,13 +64,13 @@ public record Footprint(long threads, long files, long liveBytes) {
     }
 
     private static IllegalStateException unknown(long pid, Exception e) {
-        return new IllegalStateException("Nothing is known of process " + pid + " (" + directory(pid) + ")", e);
+        return new IllegalStateException("Failed to read the state of process " + pid + " (" + directory(pid) + ")", e);
     }
 
     static long field(String status, String name) {
         Matcher line = Pattern.compile("(?m)^" + name + ":\\s+(\\d+)").matcher(status);
         if (!line.find()) {
-            throw new IllegalStateException("A status of /proc has no " + name);
+            throw new IllegalStateException("The status file in /proc has no field" + name);
         }
         return Long.parseLong(line.group(1));
     }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The JDK that runs this process: the same starts the others and looks into them. */
+/** Starts and inspects other JVMs with the JDK that runs this process. */
 public final class Java {
 
     private static final Pattern TOTAL = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
@@ -48,7 +48,7 @@ public final class Java {
         return command;
     }
 
-    /** Asks another JVM a diagnostic command. */
+    /** Runs a diagnostic command in another JVM. */
     public static String jcmd(long pid, String... words) {
         List<String> command = new ArrayList<>(List.of(Jvm.tool("jcmd"), Long.toString(pid)));
         command.addAll(List.of(words));
@@ -66,7 +66,7 @@ public final class Java {
         return total.find() ? Optional.of(Long.parseLong(total.group(1))) : Optional.empty();
     }
 
-    /** Milliseconds of processor time by thread of another JVM, its own helpers included. */
+    /** Returns the CPU milliseconds of each thread of another JVM, including its internal threads. */
     public static Map<String, Double> threadMillis(long pid) {
         return parseThreadMillis(jcmd(pid, "Thread.print"));
     }

@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** The figures of a Prometheus page, by series. */
+/** Prometheus samples by series. */
 public final class Metrics {
 
     private final Map<String, Double> series;
@@ -13,7 +13,7 @@ public final class Metrics {
         this.series = series;
     }
 
-    /** Reads a page; lines that are no figures are left out. */
+    /** Parses the Prometheus text format and skips lines that are not samples. */
     public static Metrics parse(String page) {
         Map<String, Double> series = new TreeMap<>();
         for (String line : page.lines().toList()) {

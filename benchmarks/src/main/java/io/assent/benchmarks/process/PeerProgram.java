@@ -6,18 +6,18 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Other coordinators, which {@code benchmarks/peers} builds on a class path of their own.
+ * The other coordinators, which {@code benchmarks/peers} builds with a separate class path.
  *
- * @param directory where they were built
+ * @param directory the build output directory
  */
 public record PeerProgram(Path directory) {
 
-    /** Whether they were built. */
+    /** Returns whether the programs have been built. */
     public boolean exists() {
         return Files.isDirectory(directory.resolve("lib"));
     }
 
-    /** The command line of one of them. */
+    /** Returns the command line that runs the given program. */
     public List<String> command(String type, List<String> arguments) {
         return Java.main(
                 List.of(

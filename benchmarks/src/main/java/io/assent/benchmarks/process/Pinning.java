@@ -8,9 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which processes run on which cores, by {@code taskset}. The generator and the no-op participants have the last core;
- * coordinators have all of them, or all but that one. Where there is no {@code taskset} or a single core, nothing is
- * pinned.
+ * Pins processes to cores with {@code taskset}. The generator and the no-op participants use the last core.
+ * Coordinators use all cores, or all but the last. Nothing is pinned without {@code taskset} or on a single core.
  */
 public final class Pinning {
 
@@ -24,7 +23,7 @@ public final class Pinning {
         this.works = works;
     }
 
-    /** What this machine can do, when pinning is wanted. */
+    /** Detects the available cores and, if pinning is requested, whether it is supported. */
     public static Pinning detect(boolean wanted) {
         List<Integer> cores = allowedCores();
         boolean works = wanted
@@ -46,7 +45,7 @@ public final class Pinning {
         }
     }
 
-    /** The numbers of a list such as {@code 0-2,5}. */
+    /** Parses a CPU list such as {@code 0-2,5}. */
     static List<Integer> parseList(String text) {
         List<Integer> numbers = new ArrayList<>();
         for (String part : text.split(",", -1)) {
@@ -86,14 +85,14 @@ public final class Pinning {
         return String.join(",", some.stream().map(String::valueOf).toList());
     }
 
-    /** The command, pinned to these cores from its start. */
+    /** Wraps a command so that it starts pinned to the given cores. */
     public List<String> on(String someCores, List<String> command) {
         List<String> all = new ArrayList<>(works ? List.of("taskset", "-c", someCores) : List.of());
         all.addAll(command);
         return all;
     }
 
-    /** Moves a process, with all its threads. */
+    /** Pins a running process and all its threads. */
     public void move(long pid, String someCores) {
         if (works) {
             Command.of("taskset", "-a", "-c", "-p", someCores, Long.toString(pid))
@@ -101,7 +100,7 @@ public final class Pinning {
         }
     }
 
-    /** Moves this process to the generator's core. */
+    /** Pins this process to the generator's core. */
     public void moveGenerator() {
         move(own(), works ? generator() : "");
     }

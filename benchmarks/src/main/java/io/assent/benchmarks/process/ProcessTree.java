@@ -7,13 +7,13 @@ import java.time.Duration;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** A process and all that it has started, as a server that makes a process for each connection. */
+/** Measures a process and its descendants, such as a server that forks for each connection. */
 public final class ProcessTree {
 
-    /** The kernel tells times in hundredths of a second, whatever its own clock does. */
+    /** The kernel reports times in hundredths of a second, regardless of its tick rate. */
     private static final long MILLIS_IN_A_TICK = 10;
 
-    /** Of the fields behind the name: own user and system time, and those of the children that have ended. */
+    /** The index, after the name, of the first time field: user and system time, then those of exited children. */
     private static final int FIRST_TIME = 11;
 
     private static final int TIMES = 4;
@@ -21,9 +21,9 @@ public final class ProcessTree {
     private ProcessTree() {}
 
     /**
-     * User and system time of all of them, of those that have ended too.
+     * Returns the CPU time of the process tree, including exited descendants.
      *
-     * @throws IllegalStateException where there is no {@code /proc}
+     * @throws IllegalStateException if {@code /proc} does not exist
      */
     public static Duration cpu(long pid) {
         if (!Files.exists(Path.of("/proc/self/stat"))) {
@@ -41,12 +41,12 @@ public final class ProcessTree {
         try {
             return ticks(Files.readString(Path.of("/proc", Long.toString(pid), "stat")));
         } catch (IOException e) {
-            // It has ended since it was listed: its parent has its time now.
+            // The process exited after it was listed. Its time is now included in its parent's.
             return 0;
         }
     }
 
-    /** The times in a line of {@code stat}; the name in brackets may have any character. */
+    /** Sums the times in a {@code stat} line. The name in parentheses may contain any character. */
     static long ticks(String stat) {
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return Stream.of(fields)

@@ -1,4 +1,4 @@
-/** Processes that a measurement starts, pins, reads and ends: coordinators, participants, bare engines. */
+/** Starts, pins, inspects and stops the processes of a benchmark. */
 @NullMarked
 package io.assent.benchmarks.process;
 

@@ -3,10 +3,10 @@ package io.assent.benchmarks.report;
 import java.util.List;
 import java.util.Optional;
 
-/** To which layer of a coordinator a method belongs. */
+/** Maps stack traces to the layers of a coordinator. */
 public final class Layers {
 
-    /** The layer of what is called by no known layer. */
+    /** The label for a stack that contains no known layer. */
     public static final String NONE = "JDK only, called by none of these";
 
     private static final List<Layer> ALL = List.of(
@@ -37,9 +37,9 @@ public final class Layers {
     private record Layer(String name, String prefix) {}
 
     /**
-     * The layer that a stack is charged to: the innermost one that is known.
+     * Returns the innermost known layer of a stack.
      *
-     * @param typesFromTop names of the classes of its methods, the running one first
+     * @param typesFromTop the class names of the stack frames, innermost first
      */
     public static String of(List<String> typesFromTop) {
         return typesFromTop.stream()

@@ -1,25 +1,25 @@
 package io.assent.benchmarks.report;
 
 /**
- * A bound that a figure is to keep.
+ * A target value for a measurement.
  *
- * @param value the bound, which itself is allowed
- * @param most whether the figure may be at most this; otherwise it must be at least this
- * @param unit what follows the number, with a space before it if one is wanted
+ * @param value the inclusive bound
+ * @param most true for an upper bound, false for a lower bound
+ * @param unit the suffix of the number, including any leading space
  */
 public record Limit(double value, boolean most, String unit) {
 
-    /** At most this. */
+    /** Returns an upper bound. */
     public static Limit atMost(double value, String unit) {
         return new Limit(value, true, unit);
     }
 
-    /** At least this. */
+    /** Returns a lower bound. */
     public static Limit atLeast(double value, String unit) {
         return new Limit(value, false, unit);
     }
 
-    /** Whether the figure keeps it; one that is not a number does not. */
+    /** Returns whether the value is within the bound. NaN never is. */
     boolean isMetBy(double figure) {
         return most ? figure <= value : figure >= value;
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Where, when and of what a measurement was made. */
+/** Describes the environment of a benchmark run. */
 public final class Machine {
 
     private static final int FORCED_APPENDS = 1_000;
@@ -24,9 +24,9 @@ public final class Machine {
     private Machine() {}
 
     /**
-     * The lines that every report begins with.
+     * Returns the table at the start of every report.
      *
-     * @param data directory in which the processes keep their data
+     * @param data the data directory of the processes
      */
     public static Table describe(Path data) throws IOException {
         Table table = new Table("conditions", "");
@@ -86,7 +86,7 @@ public final class Machine {
         }
     }
 
-    /** Appends as the log makes them, one after the other, each forced to the disk. */
+    /** Measures the latency of sequential appends that are each synced to disk, like those of the log. */
     private static String fsync(Path data) throws IOException {
         Path file = Files.createTempFile(data, "fsync", ".tmp");
         long[] nanos = new long[FORCED_APPENDS];

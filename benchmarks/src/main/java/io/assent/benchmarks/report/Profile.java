@@ -11,7 +11,7 @@ import jdk.jfr.consumer.RecordedFrame;
 import jdk.jfr.consumer.RecordedMethod;
 import jdk.jfr.consumer.RecordingFile;
 
-/** What a flight recording says about where the processor time of a JVM goes. */
+/** Summarizes where a JVM spends CPU time, from a flight recording. */
 public final class Profile {
 
     private static final String CPU_TIME = "jdk.CPUTimeSample";
@@ -24,7 +24,7 @@ public final class Profile {
 
     private Profile() {}
 
-    /** Reads a recording: samples of processor time where the JDK has them, of running Java code otherwise. */
+    /** Reads a recording. Uses CPU time samples if the JDK provides them, and execution samples otherwise. */
     public static Profile read(Path recording) throws IOException {
         Profile cpuTime = read(recording, CPU_TIME);
         return cpuTime.samples > 0 ? cpuTime : read(recording, EXECUTION);
@@ -58,7 +58,7 @@ public final class Profile {
         return frame.getMethod().getType().getName();
     }
 
-    /** How many samples there are, and of which kind. */
+    /** Describes the number and kind of the samples. */
     public String samples() {
         return samples + " samples (" + kind + ")";
     }

@@ -5,20 +5,20 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The figures in the order in which they come, in Markdown: at once to the output, at the end also to a file. */
+/** A Markdown report that is printed as results arrive and written to a file at the end. */
 public final class Report {
 
-    /** Places in a document for figures, between a line that begins and one that ends them. */
+    /** The sections of a document that results can replace. Each is delimited by a begin and an end marker. */
     public enum Marks {
-        /** What one protocol costs, in every respect. */
+        /** The results of the default stages. */
         FIGURES("figures"),
-        /** The protocols beside each other. */
+        /** The protocol comparison. */
         PROTOCOLS("protocols"),
-        /** What ten times as much takes. */
+        /** The scalability results. */
         GROWTH("growth"),
         /** Transfers between real databases. */
         DATABASES("databases"),
-        /** Assent beside other coordinators. */
+        /** The comparison with other coordinators. */
         PEERS("peers");
 
         private final String name;
@@ -43,16 +43,16 @@ public final class Report {
     private boolean failed;
 
     /**
-     * A report.
+     * Creates a report.
      *
-     * @param progress for what is of use only while it runs
+     * @param progress the stream for progress messages
      */
     public Report(PrintStream out, PrintStream progress) {
         this.out = out;
         this.progress = progress;
     }
 
-    /** Tells what is going on; not part of the report. */
+    /** Prints a progress message, which is not part of the report. */
     public void progress(String sentence) {
         progress.println("... " + sentence);
         progress.flush();
@@ -72,9 +72,9 @@ public final class Report {
     }
 
     /**
-     * Notes a figure for which there is a target.
+     * Records a measurement that has a target.
      *
-     * @param number its number among the targets
+     * @param number the ID of the target
      */
     public void target(String number, String what, Limit limit, double measured) {
         targets.row(
@@ -82,21 +82,21 @@ public final class Report {
     }
 
     /**
-     * Notes a count that must be zero, whatever the machine: if it is not, the whole run has failed.
+     * Records a count that must be zero on any machine. Any other value fails the run.
      *
-     * @param number its number among the targets
+     * @param number the ID of the target
      */
     public void demand(String number, String what, long count) {
         targets.row(number, what, "0", count, count == 0 ? "yes" : "**no**");
         failed |= count != 0;
     }
 
-    /** Whether something that was demanded does not hold. */
+    /** Returns whether a required check has failed. */
     public boolean hasFailed() {
         return failed;
     }
 
-    /** Adds the table of all figures for which there is a target; nothing when there is none. */
+    /** Adds the table of targets, unless it is empty. */
     public void targets() {
         if (!targets.isEmpty()) {
             section("Against the targets", targets);
@@ -110,7 +110,7 @@ public final class Report {
         out.flush();
     }
 
-    /** Writes the figures, and nothing else, to a file. */
+    /** Writes the report to a file, replacing its content. */
     public void writeTo(Path file) throws IOException {
         Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {
@@ -120,9 +120,9 @@ public final class Report {
     }
 
     /**
-     * Puts the figures between their marks in a document.
+     * Replaces the text between the markers in a document with the report.
      *
-     * @throws IllegalArgumentException when it has no such marks
+     * @throws IllegalArgumentException if the markers are missing
      */
     public void writeInto(Path document, Marks marks) throws IOException {
         Files.writeString(document, replaced(Files.readString(document), marks, text.toString()));
@@ -132,7 +132,7 @@ public final class Report {
         int begin = document.indexOf(marks.begin());
         int end = document.indexOf(marks.end());
         if (begin < 0 || end < begin) {
-            throw new IllegalArgumentException("The document has no lines " + marks.begin() + " and " + marks.end());
+            throw new IllegalArgumentException("The document must contain the markers" + marks.begin() + " and " + marks.end());
         }
         return document.substring(0, begin + marks.begin().length()) + "\n" + figures + "\n" + document.substring(end);
     }

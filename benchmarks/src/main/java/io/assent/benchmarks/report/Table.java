@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** A table in Markdown. */
+/** A Markdown table. */
 public final class Table {
 
     private static final int HEADER_LINES = 2;
@@ -14,22 +14,21 @@ public final class Table {
     private final int columns;
     private final List<String> lines = new ArrayList<>();
 
-    /** A table without rows. */
+    /** Creates an empty table with the given column headers. */
     public Table(String... header) {
         columns = header.length;
         lines.add(line(List.of(header)));
         lines.add(line(List.of(header).stream().map(name -> "---").toList()));
     }
 
-    /** Adds a row; numbers are written as people read them. */
+    /** Adds a row. Numbers are formatted for display. */
     public void row(Object... cells) {
         if (cells.length != columns) {
-            throw new IllegalArgumentException(columns + " cells are needed, not " + cells.length);
+            throw new IllegalArgumentException("Expected " + columns + " cells, but got " + cells.length);
         }
         lines.add(line(Arrays.stream(cells).map(Table::text).toList()));
     }
 
-    /** Whether it has no rows. */
     boolean isEmpty() {
         return lines.size() == HEADER_LINES;
     }
@@ -42,7 +41,7 @@ public final class Table {
         return cell instanceof Double number ? number(number) : String.valueOf(cell);
     }
 
-    /** A number with about three digits that count. */
+    /** Formats a number with about three significant digits. */
     public static String number(double value) {
         if (Double.isNaN(value)) {
             return "?";
@@ -52,7 +51,7 @@ public final class Table {
         return String.format(Locale.ROOT, format, value);
     }
 
-    /** The Markdown. */
+    /** Returns the table as Markdown. */
     @Override
     public String toString() {
         return String.join("\n", lines);

@@ -1,4 +1,4 @@
-/** What is written down: tables, the machine, the layers of a profile. */
+/** Markdown reports: result tables, the machine description and profile summaries. */
 @NullMarked
 package io.assent.benchmarks.report;
 

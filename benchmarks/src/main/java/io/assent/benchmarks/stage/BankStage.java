@@ -16,12 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Transfers of money between two real banks, each with its own database. */
+/** Measures transfers between two sample banks, each with its own database. */
 public final class BankStage implements Stage {
 
     private static final List<Integer> CALLERS = List.of(1, 16, 64);
 
-    /** Processor microseconds of the banks. */
+    /** The CPU microseconds of the banks. */
     private static final String CPU_OF_BANKS = "banks";
 
     @Override
@@ -72,7 +72,7 @@ public final class BankStage implements Stage {
                 fixture.directory());
     }
 
-    /** The figures of another probe, with the processor time of the banks; what the other one does does not count. */
+    /** Adds the banks' CPU time to another probe, excluding the cost of reading that probe. */
     private static Probe withBanks(Probe other, Banks banks) {
         return beginning -> {
             Map<String, Double> figures = new TreeMap<>(beginning ? other.read(true) : Map.of());

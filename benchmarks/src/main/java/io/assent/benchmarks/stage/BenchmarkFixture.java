@@ -47,9 +47,9 @@ public final class BenchmarkFixture implements AutoCloseable {
     }
 
     /**
-     * Starts everything; coordinators may use all cores.
+     * Starts all processes. The coordinators may use all cores.
      *
-     * @param directory for data and logs, which must exist
+     * @param directory an existing directory for data and logs
      */
     public static BenchmarkFixture start(
             Settings settings, ClusterSettings coordinators, Path directory, Report report) {
@@ -57,7 +57,7 @@ public final class BenchmarkFixture implements AutoCloseable {
         return new BenchmarkFixture(settings, coordinators, directory);
     }
 
-    /** Lets the cluster become warm under load. */
+    /** Runs the warm-up load. */
     public void warmUp(Report report) {
         report.progress("warm-up, " + settings.warmUp().toSeconds() + " s");
         try (ClosedLoop loop = callers(WARM_UP_CALLERS)) {
@@ -65,7 +65,6 @@ public final class BenchmarkFixture implements AutoCloseable {
         }
     }
 
-    /** How a measurement is made. */
     public Settings settings() {
         return settings;
     }
@@ -74,7 +73,7 @@ public final class BenchmarkFixture implements AutoCloseable {
         return pinning;
     }
 
-    /** For questions beside the load. */
+    /** Returns the client for control requests. */
     public Control control() {
         return control;
     }
@@ -83,12 +82,11 @@ public final class BenchmarkFixture implements AutoCloseable {
         return directory;
     }
 
-    /** The coordinators. */
     public CoordinatorCluster cluster() {
         return cluster;
     }
 
-    /** The generator's client. */
+    /** Returns the load generator's HTTP client. */
     public HttpCalls http() {
         return http;
     }
@@ -97,48 +95,48 @@ public final class BenchmarkFixture implements AutoCloseable {
         return participants(settings.endpoints(), Manner.PROMPT);
     }
 
-    /** So many participants. */
+    /** Returns the given number of no-op participants. */
     public List<Participant> participants(int count, Manner manner) {
         return participants.named(count, manner);
     }
 
-    /** Id of the process of the participants. */
+    /** Returns the PID of the participants' process. */
     long participantsPid() {
         return participants.pid();
     }
 
-    /** So many callers who do nothing but transactions, until they are closed. */
+    /** Starts a closed loop of transactions with the given number of callers. */
     ClosedLoop callers(int count) {
         return new ClosedLoop(transactions(), count, ClosedLoop.Observer.NONE);
     }
 
-    /** Transactions over two no-op participants. */
+    /** Returns a workload of transactions with two no-op participants. */
     Workload transactions() {
         return transactions(Duration.ZERO);
     }
 
-    /** Transactions whose initiator repeats for so long what found no leader. */
+    /** Returns a workload that retries for the given duration when there is no leader. */
     public Workload transactions(Duration patience) {
         return transactions(participants(), Terms.twoPhase(patience));
     }
 
-    /** Transactions by this protocol; the initiator waits for both participants. */
+    /** Returns a workload that uses the given protocol and waits for both participants. */
     Workload transactions(ProtocolVariant variant) {
         Manner manner = variant.votesDirectly() ? Manner.DIRECT : Manner.PROMPT;
         return transactions(participants(settings.endpoints(), manner), new Terms(variant, 2, Duration.ZERO));
     }
 
-    /** Transactions between neighbours among these participants. */
+    /** Returns a workload whose transactions use adjacent participants in the list. */
     public Workload transactions(List<Participant> among, Terms terms) {
         return new RestTransaction(http, cluster.urls(), among, terms);
     }
 
-    /** What is read at both ends of a window. */
+    /** Returns a probe for the cost counters. */
     Probe probe() {
         return new CostProbe(cluster, participants);
     }
 
-    /** Live bytes at the leader, without those of connections that are idle. */
+    /** Returns the leader's live heap size after idle connections are closed. */
     public long settledBytes() {
         http.closeIdle();
         Polling.pause(TO_SETTLE);

@@ -6,14 +6,14 @@ import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.report.Report;
 
-/** The most that a cluster does when every caller waits for its answer: what rates of arrival are measured by. */
+/** Measures the peak closed-loop throughput, which is the reference for open-loop arrival rates. */
 public final class BestRate {
 
     private static final int[] CALLERS = {64, 256};
 
     private BestRate() {}
 
-    /** Committed transactions a second. */
+    /** Returns the peak throughput in commits per second. */
     public static double measure(BenchmarkFixture fixture, Report report) {
         return measure(fixture, fixture.transactions(), report);
     }

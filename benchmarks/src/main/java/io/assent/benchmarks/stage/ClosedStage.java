@@ -16,19 +16,19 @@ import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** Throughput, latency and cost with a fixed number of callers (N1). */
+/** Measures throughput, latency and cost with a fixed number of callers (N1). */
 public final class ClosedStage implements Stage {
 
-    /** Records of the log for one transaction: intent, decision, acknowledgement. */
+    /** The number of log records per transaction: intent, decision, acknowledgement. */
     static final int RECORDS = 3;
 
     private static final int BUSY = 64;
     private static final Limit COST = Limit.atMost(300, " core-us/tx");
 
     /**
-     * One window.
+     * One measurement window.
      *
-     * @param leader id of the node that led
+     * @param leader the ID of the leader during the window
      */
     record Round(Measured measured, String leader) {
 
@@ -103,7 +103,7 @@ public final class ClosedStage implements Stage {
                         .collect(Collectors.joining("; ")));
     }
 
-    /** The round in the middle by what a transaction cost; of an even number, the dearer of the two. */
+    /** Returns the round with the median cost per transaction, or the upper median for an even count. */
     static Round middle(List<Round> rounds) {
         return rounds.stream()
                 .sorted(Comparator.comparingDouble(Round::cost))
@@ -120,12 +120,12 @@ public final class ClosedStage implements Stage {
         return RECORDS * measured.tally().committed() / measured.change(CostProbe.ENTRIES);
     }
 
-    /** Its median, p99 and p99.9, in milliseconds. */
+    /** Formats the p50, p99 and p99.9 latency in milliseconds. */
     public static String latency(Latency latency) {
         return String.format(Locale.ROOT, "%.1f / %.1f / %.1f", latency.p50(), latency.p99(), latency.p999());
     }
 
-    /** What did not commit, by ending; 0 when all did. */
+    /** Formats the failure counts by label, or "0" if every attempt committed. */
     public static String errors(Measured measured) {
         var failures = measured.tally().failures();
         return failures.isEmpty() ? "0" : failures.toString();

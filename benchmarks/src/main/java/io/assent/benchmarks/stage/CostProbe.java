@@ -8,22 +8,22 @@ import io.assent.benchmarks.process.Metrics;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What transactions cost: processor time of every process, entries of the log, requests to participants. */
+/** Reads the cost counters: the CPU time of each process, log entries, and requests to participants. */
 final class CostProbe implements Probe {
 
-    /** Processor microseconds of one coordinator; followed by its id. */
+    /** The prefix, before the node ID, of a coordinator's CPU microseconds. */
     static final String CPU = "cpu.";
 
-    /** Processor microseconds of the participants' process. */
+    /** The CPU microseconds of the participants' process. */
     static final String CPU_OF_PARTICIPANTS = "participants.cpu";
 
-    /** Processor microseconds of this process. */
+    /** The CPU microseconds of this process. */
     static final String CPU_OF_GENERATOR = "generator.cpu";
 
     /** Entries of the replicated log. */
     static final String ENTRIES = "log.entries";
 
-    /** Batches that the leader handed to the log, and the seconds until their application. */
+    /** The number of batches that the leader appended, and the seconds until they were applied. */
     static final String APPENDS = "append.count";
 
     static final String APPEND_SECONDS = "append.seconds";
@@ -33,7 +33,7 @@ final class CostProbe implements Probe {
 
     static final String MESSAGES = "participants.messages";
 
-    /** Transactions that left a phase, and the seconds that they spent in it; followed by the phase. */
+    /** The prefixes, before the phase name, of the count of transactions that left a phase and their time in it. */
     static final String PHASES = "phase.count.";
 
     static final String PHASE_SECONDS = "phase.seconds.";

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What atomicity costs on real databases (S7): a transfer through Assent against the same two updates as two local
- * transactions, and as one transaction of Narayana JTA, in turns.
+ * Measures the cost of atomicity on real databases (S7). Alternates between a transfer through Assent, the same updates
+ * in two local transactions, and one Narayana JTA transaction.
  */
 public final class DatabaseStage {
 
@@ -33,14 +33,13 @@ public final class DatabaseStage {
     private final Pinning pinning;
     private final Path directory;
 
-    /** A stage that has coordinators of its own. */
     public DatabaseStage(Settings settings, Pinning pinning, Path directory) {
         this.settings = settings;
         this.pinning = pinning;
         this.directory = directory;
     }
 
-    /** Measures and reports; an engine that is not installed is left out. */
+    /** Runs the measurements and adds them to the report. Skips engines that are not installed. */
     public void run(Report report) throws IOException {
         Path place = Files.createDirectories(directory.resolve("databases"));
         letThrough(directory);
@@ -68,13 +67,13 @@ public final class DatabaseStage {
                 }
             }
         } finally {
-            // What was measured is told, also when a later engine fails.
+            // Report partial results even if a later engine fails.
             report.section(TITLE, explanation(), table);
             remarks.forEach(report::paragraph);
         }
     }
 
-    /** As root, database servers run as other users, who have to get through to their data. */
+    /** Makes the directory traversable. Under root, database servers run as other users. */
     static void letThrough(Path folder) throws IOException {
         if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
@@ -137,7 +136,7 @@ public final class DatabaseStage {
                         slices.stream().map(TransferSlice::errors).distinct().toList()));
     }
 
-    /** Where the processor time goes, in percent. */
+    /** Formats the shares of CPU time as percentages. */
     private static String shares(List<TransferSlice> slices) {
         double all = TransferSlice.median(slices, TransferSlice::cost) / 100;
         return Table.number(TransferSlice.median(slices, TransferSlice::coordinators) / all) + " / "

@@ -8,7 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;
 import java.util.stream.Stream;
 
-/** What the replicated state holds for a finished transaction, measured in this process. */
+/** Measures, in this process, the memory that the replicated state uses for a finished transaction. */
 public final class FinishedMemory {
 
     private static final int COUNT = 1_000_000;
@@ -16,9 +16,9 @@ public final class FinishedMemory {
 
     private FinishedMemory() {}
 
-    /** Bytes for each of a million finished transactions: what is freed when they go; notes them as a target. */
+    /** Reports and returns the bytes per transaction that are freed when a million finished ones are released. */
     public static double target(Report report) {
-        // What else this process gives up meanwhile would count: it does so once, and the middle is without it.
+        // Unrelated memory may be freed during one measurement. The median excludes that outlier.
         double each = KillStage.median(
                 Stream.generate(FinishedMemory::bytesForEach).limit(ROUNDS).toList());
         report.target("N8", "memory for a finished one", Limit.atMost(4, " bytes"), each);

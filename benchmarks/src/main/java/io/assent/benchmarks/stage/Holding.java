@@ -5,10 +5,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How much of one thing a process held: idle before a load, again and again while it lasted, and idle after it.
+ * A process's use of one resource before, during and after a load.
  *
- * @param what the thing, with its unit
- * @param slack by how much it may grow without having leaked; if a tenth is more, then by a tenth
+ * @param what the resource and its unit
+ * @param slack the growth that does not count as a leak; 10% is allowed if that is more
  */
 record Holding(String what, long before, List<Long> loaded, long after, long slack) {
 
@@ -18,7 +18,7 @@ record Holding(String what, long before, List<Long> loaded, long after, long sla
         loaded = List.copyOf(loaded);
     }
 
-    /** Whether it neither grew while the load lasted nor stayed when the load was over. */
+    /** Returns whether usage neither grew during the load nor stayed elevated after it. */
     boolean isFlat() {
         return isFlat(loaded.getFirst(), loaded.getLast()) && isFlat(before, after);
     }
@@ -27,7 +27,7 @@ record Holding(String what, long before, List<Long> loaded, long after, long sla
         return to <= from + Math.max(slack, from / SHARE);
     }
 
-    /** The cells of a row: what, before, while, after, verdict. */
+    /** Returns the table cells: resource, before, during, after and verdict. */
     Stream<Object> cells() {
         String whileLoaded = loaded.stream().map(String::valueOf).collect(Collectors.joining(", "));
         return Stream.of(what, before, whileLoaded, after, isFlat() ? "yes" : "**no**");

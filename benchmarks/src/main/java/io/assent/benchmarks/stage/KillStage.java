@@ -18,7 +18,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 
-/** {@code kill -9} of the leader under load, again and again (N7): how long nothing commits, and what is lost. */
+/** Kills the leader under load several times, and measures the commit gap and any lost transactions (N7). */
 public final class KillStage implements Stage {
 
     private static final int CALLERS = 16;
@@ -75,7 +75,7 @@ public final class KillStage implements Stage {
         return String.format(Locale.ROOT, "%.2f", seconds);
     }
 
-    /** The one in the middle; of an even number, the greater of the two. */
+    /** Returns the median, or the upper median for an even count. */
     static double median(List<Double> values) {
         return values.stream().sorted().toList().get(values.size() / 2);
     }

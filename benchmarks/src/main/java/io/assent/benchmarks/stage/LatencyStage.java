@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Latency with one caller over its floor (N3): one append to a majority, as the leader itself measures it in the same
- * seconds, and two round trips to a participant, which the generator measures with its own client.
+ * Compares single-caller latency with its lower bound (N3): one replicated append, as timed by the leader in the same
+ * window, plus two round trips to a participant, as timed by the generator.
  */
 public final class LatencyStage implements Stage {
 

@@ -10,7 +10,7 @@ import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 import java.time.Duration;
 
-/** Live bytes at the leader for each open transaction, and for each finished one (N8). */
+/** Measures the leader's live heap per open transaction and per finished transaction (N8). */
 public final class MemoryStage implements Stage {
 
     private static final int CALLERS = 16;
@@ -20,7 +20,7 @@ public final class MemoryStage implements Stage {
         report.progress("memory");
         OpenTransactions open = new OpenTransactions(
                 fixture.http(), fixture.cluster().leader().url(), fixture.participants(2, Manner.PROMPT));
-        // What was opened and closed once has made room for itself: only what is kept makes the difference after that.
+        // Open and abort some transactions first, so that one-time allocations are not measured.
         open.begin(fixture.settings().open() / 10, CALLERS);
         open.abortAll(CALLERS);
         long empty = fixture.settledBytes();

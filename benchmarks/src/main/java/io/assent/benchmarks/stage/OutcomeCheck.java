@@ -11,7 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** Asks the cluster again what became of transactions whose initiators were told an outcome. */
+/** Verifies that the cluster still returns the outcomes that it reported to initiators. */
 public final class OutcomeCheck {
 
     private static final int BATCH = 1_000;
@@ -20,13 +20,13 @@ public final class OutcomeCheck {
     private final Control control;
     private final List<URI> nodes;
 
-    /** Asks these nodes, one after the other. */
+    /** Creates a check that queries the given nodes in turn. */
     public OutcomeCheck(Control control, List<URI> nodes) {
         this.control = control;
         this.nodes = List.copyOf(nodes);
     }
 
-    /** Of how many of these the branch now has another outcome than was told. */
+    /** Returns the number of transactions whose branch no longer has the given outcome. */
     public long otherThan(String outcome, Collection<String> transactions, String branch) {
         List<String> all = new ArrayList<>(transactions);
         long other = 0;
@@ -44,7 +44,7 @@ public final class OutcomeCheck {
         some.forEach(id -> items.add(new LookupRequest.Item(id, branch)));
         LookupRequest request = new LookupRequest(new ArrayList<>(items));
         return Polling.untilPresent(
-                "An answer to a lookup",
+                "A response to a lookup",
                 PATIENCE,
                 Duration.ofMillis(200),
                 () -> nodes.stream()

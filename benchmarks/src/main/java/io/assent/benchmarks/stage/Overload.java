@@ -12,7 +12,7 @@ import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 import java.time.Duration;
 
-/** What becomes of a cluster to which twice as much arrives as it can do, and how soon it recovers (N10). */
+/** Measures a cluster at twice its peak throughput, and its recovery time afterwards (N10). */
 public final class Overload {
 
     private static final Limit GOODPUT = Limit.atLeast(80, " % of the best");
@@ -23,9 +23,9 @@ public final class Overload {
     private Overload() {}
 
     /**
-     * Measures and reports.
+     * Runs the measurement and adds it to the report.
      *
-     * @param best committed transactions a second at most
+     * @param best the peak throughput in commits per second
      */
     public static void measure(BenchmarkFixture fixture, double best, Report report) {
         report.progress("open loop at 200 %, then at 50 %");
@@ -37,7 +37,7 @@ public final class Overload {
                 .run(Duration.ZERO, fixture.settings().window(), LIMIT, fixture.probe());
         Latency refusals = twice.window().tally().refusalLatency();
         report.target("N10", "goodput at 200 %", GOODPUT, 100 * twice.goodput() / best);
-        // Where nobody is refused everybody waits, which does not meet it either.
+        // Without rejections every caller waits, which also misses the target.
         double refusal = refusals.max() > 0 ? refusals.p99() : Double.NaN;
         report.target("N10", "p99 of refusals at 200 %", REFUSAL, refusal);
         report.target("N10", "time to recover", RECOVERY, after.secondsUntilWell());
@@ -59,7 +59,7 @@ public final class Overload {
         report.section("Twice the best throughput (N10)", table);
     }
 
-    /** The same by the SDK, whose callers wait in their own service instead of being refused. */
+    /** Measures overload through the SDK, which queues callers in the service instead of rejecting them. */
     public static void measureBySdk(BenchmarkFixture fixture, Report report) {
         Settings settings = fixture.settings();
         Workload transactions = new SdkTransaction(fixture.cluster().urls(), fixture.participants(2, Manner.PROMPT));

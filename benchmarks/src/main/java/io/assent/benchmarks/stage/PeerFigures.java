@@ -14,26 +14,26 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What the rounds showed in which Assent and Narayana took turns. */
+/** The results of the alternating Assent and Narayana rounds. */
 final class PeerFigures {
 
     private final Map<Cell, List<Measured>> rounds = new LinkedHashMap<>();
 
     private List<Measured> first = List.of();
 
-    /** One kind of load. */
+    /** A combination of client and caller count. */
     record Cell(Way way, int callers) {}
 
     void add(Cell cell, Measured measured) {
         rounds.computeIfAbsent(cell, none -> new ArrayList<>()).add(measured);
     }
 
-    /** Notes the windows of the first load of the cluster: many callers by the SDK. */
+    /** Records the windows of the cluster's first load, which uses the SDK with many callers. */
     void first(List<Measured> windows) {
         first = windows;
     }
 
-    /** From the first request to the end of the first window with 80 % of the warm rate; not a number when none had it. */
+    /** Returns the seconds until the end of the first window that reached 80% of the warm rate, or NaN if none did. */
     double secondsUntilWarm() {
         double warm = median(of(Way.SDK, PeerStage.MANY), Measured::rate);
         double seconds = 0;
@@ -46,7 +46,7 @@ final class PeerFigures {
         return Double.NaN;
     }
 
-    /** The rates of the first load, in a sentence. */
+    /** Formats the rates of the first load. */
     String firstRates() {
         return first.stream()
                 .map(window -> Table.number(window.rate()))
@@ -57,7 +57,7 @@ final class PeerFigures {
         return rounds.getOrDefault(new Cell(way, callers), List.of());
     }
 
-    /** How many times as much a figure is as that of Narayana with as many callers, in the middle of all rounds. */
+    /** Returns the median ratio of a measurement to Narayana's at the same caller count. */
     double overNarayana(Way way, int callers, ToDoubleFunction<Measured> figure) {
         List<Measured> ours = of(way, callers);
         List<Measured> theirs = of(Way.REST_AT, callers);
@@ -88,7 +88,7 @@ final class PeerFigures {
         return measured.tally().latency().p50();
     }
 
-    /** A row for each kind of load. */
+    /** Returns a table with one row for each combination. */
     Table table() {
         Table table = new Table(
                 "callers",
@@ -114,7 +114,7 @@ final class PeerFigures {
         return table;
     }
 
-    /** Notes the figures for which there are targets. */
+    /** Records the measurements that have targets. */
     void targets(Report report) {
         rate(report, "S1", Way.SDK, PeerStage.FEW, 5);
         rate(report, "S1", Way.SDK, PeerStage.MANY, 5);

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Coordinators of Assent and of Narayana, with the same participants, which are in this process. */
+/** Assent and Narayana coordinators that share the same in-process participants. */
 final class PeerFixture implements AutoCloseable {
 
-    /** Processor microseconds of the coordinators that are asked. */
+    /** The CPU microseconds of the coordinators under load. */
     static final String CPU = "coordinators";
 
     /** Messages that the participants received. */
@@ -36,7 +36,7 @@ final class PeerFixture implements AutoCloseable {
     private final HttpCalls http = new HttpCalls(CONNECTIONS);
     private final Map<Way, Workload> workloads;
 
-    /** Who is asked, and how. */
+    /** The coordinator and client to measure. */
     enum Way {
         SDK("Assent by its SDK"),
         REST("Assent by plain REST"),
@@ -66,14 +66,14 @@ final class PeerFixture implements AutoCloseable {
                 Way.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
     }
 
-    /** Lets callers work for so long without counting. */
+    /** Runs the callers for the given duration without measuring. */
     void warmUp(Way way, int callers, Duration time) {
         try (ClosedLoop loop = new ClosedLoop(workload(way), callers, ClosedLoop.Observer.NONE)) {
             loop.goOn(time);
         }
     }
 
-    /** So many windows, one after the other, which together last so long. */
+    /** Measures consecutive windows that together last the given duration. */
     List<Measured> windows(PeerFigures.Cell cell, int count, Duration time) {
         try (ClosedLoop loop = new ClosedLoop(workload(cell.way()), cell.callers(), ClosedLoop.Observer.NONE)) {
             return Stream.generate(() -> loop.window(time.dividedBy(count), Probe.NONE))
@@ -82,7 +82,7 @@ final class PeerFixture implements AutoCloseable {
         }
     }
 
-    /** One window of callers who do nothing else. */
+    /** Starts the callers and measures one window. */
     Measured window(PeerFigures.Cell cell, Duration ramp, Duration time) {
         return ClosedLoop.run(workload(cell.way()), cell.callers(), ramp, time, beginning -> figures(cell.way()));
     }
@@ -90,7 +90,7 @@ final class PeerFixture implements AutoCloseable {
     private Workload workload(Way way) {
         Workload workload = workloads.get(way);
         if (workload == null) {
-            throw new IllegalStateException("Nobody asks by " + way);
+            throw new IllegalStateException("No workload is defined for" + way);
         }
         return workload;
     }

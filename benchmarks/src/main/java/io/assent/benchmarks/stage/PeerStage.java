@@ -12,15 +12,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Assent beside Narayana REST-AT, on the same machine in the same run, in turns (S1 to S5). */
+/** Compares Assent with Narayana REST-AT in alternating windows of the same run (S1 to S5). */
 public final class PeerStage {
 
-    /** Callers at once. */
+    /** The numbers of concurrent callers. */
     static final int FEW = 64;
 
     static final int MANY = 256;
 
-    /** In the order in which they take turns: neighbours are compared. */
+    /** In execution order. Combinations that are compared are adjacent. */
     private static final List<Cell> CELLS = List.of(
             new Cell(Way.SDK, FEW),
             new Cell(Way.REST_AT, FEW),
@@ -31,7 +31,7 @@ public final class PeerStage {
             new Cell(Way.REST, 1),
             new Cell(Way.REST_AT, 1));
 
-    /** After the cluster's first load, which is by the SDK and lasts twice as long as each of these. */
+    /** The warm-ups after the cluster's first load, which uses the SDK and lasts twice as long as each of them. */
     private static final List<Way> WARM_UP = List.of(Way.REST, Way.REST_AT, Way.REST_AT);
 
     private static final int FIRST_WINDOWS = 10;
@@ -40,19 +40,18 @@ public final class PeerStage {
     private final Pinning pinning;
     private final Path directory;
 
-    /** A stage that has coordinators of its own. */
     public PeerStage(Settings settings, Pinning pinning, Path directory) {
         this.settings = settings;
         this.pinning = pinning;
         this.directory = directory;
     }
 
-    /** Measures and reports. */
+    /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
         PeerProgram program = new PeerProgram(settings.peers());
         if (!program.exists()) {
-            throw new IllegalStateException("Narayana's coordinator is not in " + settings.peers()
-                    + ": benchmarks/run peers builds it, for which Maven Central must be reached.");
+            throw new IllegalStateException("Narayana's coordinator was not found in " + settings.peers()
+                    + ". Run 'benchmarks/run peers' to build it, which requires access to Maven Central.");
         }
         report.progress("starting " + settings.nodes() + " coordinators, and Narayana's");
         try (CoordinatorCluster ours = CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Where the processor time goes at 64 callers: by thread, from the JVMs, and by layer, from flight recordings. */
+/** Breaks down CPU time at 64 callers by thread and, using flight recordings, by layer. */
 public final class ProfileStage implements Stage {
 
     private static final int CALLERS = 64;
@@ -90,7 +90,7 @@ public final class ProfileStage implements Stage {
         return grown;
     }
 
-    /** Processor time of threads of one kind together: names differ in numbers, nodes, addresses. */
+    /** Sums CPU time over threads whose names differ only in numbers, nodes or addresses. */
     private static Map<String, Double> millis(List<CoordinatorNode> nodes) {
         Map<String, Double> byKind = new TreeMap<>();
         nodes.forEach(node -> Java.threadMillis(node.pid())

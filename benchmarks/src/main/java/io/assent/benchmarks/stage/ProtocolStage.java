@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Throughput and cost of the protocols side by side, with the same callers and participants in turns. */
+/** Compares the throughput and cost of the protocols in alternating windows under the same load. */
 public final class ProtocolStage implements Stage {
 
     private static final int CALLERS = 64;
@@ -58,13 +58,13 @@ public final class ProtocolStage implements Stage {
         skipped.forEach(report::paragraph);
     }
 
-    /** What is said of a protocol that was not measured. */
+    /** Returns the report text for a skipped protocol. */
     static String skipped(ProtocolVariant variant, String refusal) {
         return "Left out: " + variant.title() + ", because the coordinators refuse to begin a transaction of "
                 + variant.protocol() + " (" + refusal + ").";
     }
 
-    /** Why a transaction cannot even begin, or nothing. */
+    /** Returns why the coordinators reject a begin request, or an empty string if they accept it. */
     private static String refusal(BenchmarkFixture fixture, ProtocolVariant variant) {
         Attempt first = fixture.transactions(variant).attempt(0);
         return first.transaction() == null ? first.ending() : "";

@@ -8,8 +8,8 @@ import io.assent.benchmarks.report.Table;
 import java.time.Duration;
 
 /**
- * Latency at fixed rates of arrival (N4), and what happens when twice as much arrives as can be done (N10). The
- * generator has a core of its own here, the coordinators have the others.
+ * Measures latency at fixed arrival rates (N4) and behavior at twice the peak throughput (N10). The generator has a
+ * dedicated core, and the coordinators use the others.
  */
 public final class RateStage implements Stage {
 

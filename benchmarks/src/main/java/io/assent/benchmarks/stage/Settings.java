@@ -11,36 +11,36 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * How a measurement is made; each is an option of the command line of the same name.
+ * The benchmark options. Each component is bound to the command-line option of the same name.
  *
- * @param quick whether it only shows that everything works: short windows, whose figures mean little
- * @param jar the executable coordinator; by default as benchmarks/run unpacks it
+ * @param quick whether to run a smoke test with windows too short for meaningful results
+ * @param jar the executable coordinator; by default the one that benchmarks/run unpacks
  * @param bankJar the executable sample bank
  * @param baseline another build of the sample bank, which the database benchmark measures in alternating windows
- * @param bankLibrary what only a bank that is measured has: transfers without a distributed transaction
- * @param engines on which transfers between real databases are measured
- * @param peers other coordinators, as benchmarks/run builds them
- * @param nodes coordinators of the cluster
- * @param endpoints participants among which transactions go round; each has its own endpoint
- * @param callers numbers of callers of the closed loops
- * @param warmUp how long the cluster runs under load before anything counts
+ * @param bankLibrary the jar that adds the benchmark endpoints to the bank
+ * @param engines the database engines to measure
+ * @param peers the directory in which benchmarks/run builds the other coordinators
+ * @param nodes the number of coordinators
+ * @param endpoints the number of participants, each with its own endpoint
+ * @param callers the caller counts of the closed loops
+ * @param warmUp the duration of the initial unmeasured load
  * @param ramp how long each load runs before its window
- * @param window how long each window is
- * @param rounds how often the closed loops go through all numbers of callers; the round in the middle counts
- * @param rates shares of the best throughput at which latency is measured, in percent
- * @param kills how often a leader is killed
- * @param steady how long the load runs before a kill, and how long it is watched after it
- * @param open how many transactions are kept open at once
- * @param finished how many transactions a coordinator has finished that is started again
- * @param inDoubt how many committed transactions a new leader finds whose participants have not answered
- * @param maxInFlight how many attempts of an open loop may be in flight
- * @param initiators how many there are at once in the long run without a fault
- * @param soak how long that run is
- * @param jvm options of the coordinators' JVM
- * @param argument further arguments of each coordinator
- * @param pin whether processes are pinned to cores
- * @param figures file for the figures
- * @param write document whose figures are replaced, or null
+ * @param window the duration of each measurement window
+ * @param rounds the number of rounds for each caller count; the median round is reported
+ * @param rates the arrival rates for latency measurements, as percentages of the peak throughput
+ * @param kills the number of times to kill the leader
+ * @param steady how long the load runs before and after a kill
+ * @param open the number of transactions to keep open
+ * @param finished the number of finished transactions before a restart
+ * @param inDoubt the number of unacknowledged committed transactions that a new leader adopts
+ * @param maxInFlight the in-flight limit of an open loop
+ * @param initiators the number of concurrent initiators in the soak test
+ * @param soak the duration of the soak test
+ * @param jvm the coordinators' JVM options
+ * @param argument additional arguments for each coordinator
+ * @param pin whether to pin processes to cores
+ * @param figures the output file
+ * @param write the document whose results are replaced, or null
  */
 public record Settings(
         @DefaultValue("false") boolean quick,
@@ -94,7 +94,7 @@ public record Settings(
         }
     }
 
-    /** How the coordinators are started. */
+    /** Returns the configuration for starting the coordinators. */
     public ClusterSettings cluster(Pinning pinning) {
         return new ClusterSettings(jar, nodes, jvm, argument, pinning);
     }

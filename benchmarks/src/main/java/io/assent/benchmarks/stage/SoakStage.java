@@ -19,8 +19,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Many initiators at once for a while, with nothing killed: nothing may fail, and no process may keep threads, heap or
- * file handles. Both must hold; a run in which they do not has failed.
+ * Runs many initiators without injected faults. The run fails if any transaction fails or if a process leaks threads,
+ * heap or file descriptors.
  */
 public final class SoakStage implements Stage {
 
@@ -29,7 +29,7 @@ public final class SoakStage implements Stage {
     private static final long THREADS = 16;
     private static final long FILES = 16;
 
-    /** The log keeps its last three files of 8 MB in memory, and they fill within the run. */
+    /** The log caches its last three 8 MB segments, which fill up during the run. */
     private static final long HEAP_MIB = 40;
 
     private static final Duration TO_SETTLE = Duration.ofMinutes(1);
@@ -39,7 +39,7 @@ public final class SoakStage implements Stage {
     public void run(BenchmarkFixture fixture, Report report) {
         int initiators = fixture.settings().initiators();
         Duration part = fixture.settings().soak().dividedBy(PARTS);
-        // Pools grow to their size under the first load of this kind: that is no leak.
+        // Pools grow to their full size under the first load. That growth is not a leak.
         report.progress(initiators + " initiators, to fill the pools");
         try (ClosedLoop loop = fixture.callers(initiators)) {
             loop.goOn(part.dividedBy(2));
@@ -112,7 +112,7 @@ public final class SoakStage implements Stage {
         return table;
     }
 
-    /** What they hold once no more connections are being closed; nobody works now. */
+    /** Returns the footprints of the idle processes once connections have finished closing. */
     private static Map<String, Footprint> settled(BenchmarkFixture fixture) {
         fixture.http().closeIdle();
         AtomicLong last = new AtomicLong(Long.MAX_VALUE);

@@ -3,9 +3,9 @@ package io.assent.benchmarks.stage;
 import io.assent.benchmarks.report.Report;
 import java.io.IOException;
 
-/** One question, and how it is answered. */
+/** A benchmark scenario that runs on the shared cluster. */
 public interface Stage {
 
-    /** Measures and reports. */
+    /** Runs the measurements and adds them to the report. */
     void run(BenchmarkFixture fixture, Report report) throws IOException;
 }

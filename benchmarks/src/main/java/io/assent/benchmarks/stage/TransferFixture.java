@@ -22,10 +22,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Two banks on one engine, and the ways to transfer money between their databases. */
+/** Two banks on one database engine, with each transfer method to be compared. */
 final class TransferFixture implements AutoCloseable {
 
-    /** How many transfers are under way at once. */
+    /** The number of concurrent transfers. */
     static final int CALLERS = 16;
 
     private final CoordinatorCluster cluster;
@@ -35,7 +35,7 @@ final class TransferFixture implements AutoCloseable {
     private final @Nullable JtaTransfers jta;
     private final @Nullable TransferFixture baseline;
 
-    /** How a transfer is made. */
+    /** A transfer method. */
     enum Way {
         ASSENT("Assent"),
         BASELINE("Assent, baseline build"),
@@ -54,9 +54,9 @@ final class TransferFixture implements AutoCloseable {
     }
 
     /**
-     * Starts the databases and the processes that work with them.
+     * Starts the databases and the processes that use them.
      *
-     * @param directory for data and logs, which must exist
+     * @param directory an existing directory for data and logs
      */
     TransferFixture(Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory)
             throws IOException {
@@ -98,7 +98,7 @@ final class TransferFixture implements AutoCloseable {
                 .toList();
     }
 
-    /** Goes one way after the other, most of the time Assent's: it has the most code to compile. */
+    /** Warms up each method in turn. Assent gets the most time, because it has the most code to compile. */
     void warmUp(Duration time) {
         Duration other = time.dividedBy(8);
         warmUp(Transfers.JOINT, time.minus(other.multipliedBy(2)));
@@ -121,7 +121,7 @@ final class TransferFixture implements AutoCloseable {
         return new ClosedLoop(new Transfers(http, banks.urls(), route), CALLERS, ClosedLoop.Observer.NONE);
     }
 
-    /** Goes one way for so long, and a little before it counts. */
+    /** Measures one window of a transfer method after a ramp-up. */
     TransferSlice slice(Way way, Duration ramp, Duration window) {
         if (way == Way.BASELINE && baseline != null) {
             return baseline.slice(Way.ASSENT, ramp, window);
@@ -140,7 +140,7 @@ final class TransferFixture implements AutoCloseable {
         }
     }
 
-    /** Processor microseconds of the processes that a transfer needs that is made so. */
+    /** Returns the CPU microseconds of the processes that the transfer method involves. */
     private Map<String, Double> cpu(Way way) {
         Duration coordinators = way == Way.ASSENT
                 ? cluster.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus)
@@ -157,12 +157,12 @@ final class TransferFixture implements AutoCloseable {
         return time.toNanos() / 1e3;
     }
 
-    /** Whether all money is still there. */
+    /** Returns a sentence that reports whether the total balance is unchanged. */
     String auditSentence() {
         return banks.auditSentence();
     }
 
-    /** Ends it; the databases last, because the others still need them. */
+    /** Stops all processes. The databases stop last, because the others depend on them. */
     @Override
     public void close() throws IOException {
         if (baseline != null) {

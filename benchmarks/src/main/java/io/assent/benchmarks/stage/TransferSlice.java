@@ -8,19 +8,19 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * What transfers cost during one slice of a run.
+ * The cost of transfers in one measurement window.
  *
- * @param rate transfers a second
- * @param median of their durations, in milliseconds
- * @param coordinators processor microseconds of the coordinators for each transfer
- * @param services the same of the banks, or of the one process that does without them
- * @param databases the same of the database servers
- * @param errors what went wrong, or 0
+ * @param rate transfers per second
+ * @param median the median duration in milliseconds
+ * @param coordinators the coordinators' CPU microseconds per transfer
+ * @param services the CPU microseconds per transfer of the banks or the JTA process
+ * @param databases the database servers' CPU microseconds per transfer
+ * @param errors the failures, or "0"
  */
 record TransferSlice(
         double rate, double median, double coordinators, double services, double databases, String errors) {
 
-    /** Names of the figures of a probe: processor microseconds. */
+    /** The names of the probe counters, in CPU microseconds. */
     static final String COORDINATORS = "coordinators";
 
     static final String SERVICES = "services";
@@ -52,7 +52,7 @@ record TransferSlice(
         return after.getOrDefault(name, 0.0) - before.getOrDefault(name, 0.0);
     }
 
-    /** Processor microseconds of all processes but the generator. */
+    /** Returns the CPU microseconds per transfer of all processes except the generator. */
     double cost() {
         return coordinators + services + databases;
     }
@@ -62,7 +62,7 @@ record TransferSlice(
         return KillStage.median(slices.stream().map(figure::applyAsDouble).toList());
     }
 
-    /** How many times as much these cost as the others that they took turns with, in the middle of all turns. */
+    /** Returns the median cost ratio between these slices and the others from the same rounds. */
     static double ratio(List<TransferSlice> slices, List<TransferSlice> others) {
         return KillStage.median(IntStream.range(0, Math.min(slices.size(), others.size()))
                 .mapToObj(i -> slices.get(i).cost() / others.get(i).cost())

@@ -1,4 +1,4 @@
-/** What is measured: one class for each question. */
+/** The benchmark scenarios and their fixtures. */
 @NullMarked
 package io.assent.benchmarks.stage;
 
