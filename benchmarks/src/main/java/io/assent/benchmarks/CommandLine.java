@@ -31,9 +31,9 @@ import org.springframework.boot.context.properties.source.MapConfigurationProper
 /**
  * The parsed command line.
  *
- * @param words the names of the stages to run; if empty, all stages except those that must be named explicitly
+ * @param stageNames the names of the stages to run; if empty, all stages except those that must be named explicitly
  */
-record CommandLine(Settings settings, List<String> words) {
+record CommandLine(Settings settings, List<String> stageNames) {
 
     /** The stage that scales the load tenfold. It starts its own coordinators. */
     static final String GROWTH = "growth";
@@ -68,7 +68,7 @@ record CommandLine(Settings settings, List<String> words) {
             Map.entry("in-doubt", "10000"));
 
     CommandLine {
-        words = List.copyOf(words);
+        stageNames = List.copyOf(stageNames);
     }
 
     /** Returns the stages in execution order, with the most disruptive ones last. */
@@ -93,19 +93,19 @@ record CommandLine(Settings settings, List<String> words) {
      */
     static CommandLine parse(String... arguments) {
         ApplicationArguments line = new DefaultApplicationArguments(arguments);
-        List<String> words = line.getNonOptionArgs();
+        List<String> stageNames = line.getNonOptionArgs();
         List<String> known = new ArrayList<>(allStages().keySet());
         known.add(GROWTH);
         known.add(DATABASES);
         known.add(PEERS);
-        for (String word : words) {
-            if (!known.contains(word)) {
+        for (String stageName : stageNames) {
+            if (!known.contains(stageName)) {
                 throw new IllegalArgumentException(
-                        "Unknown stage \"" + word + "\". Valid stages: " + String.join(", ", known) + ". By default, all run except "
+                        "Unknown stage \"" + stageName + "\". Valid stages: " + String.join(", ", known) + ". By default, all run except "
                                 + String.join(", ", ONLY_WHEN_NAMED) + ".");
             }
         }
-        return new CommandLine(settings(line), words);
+        return new CommandLine(settings(line), stageNames);
     }
 
     private static Settings settings(ApplicationArguments line) {
@@ -138,21 +138,21 @@ record CommandLine(Settings settings, List<String> words) {
     }
 
     boolean wants(String stage) {
-        return words.isEmpty() ? !ONLY_WHEN_NAMED.contains(stage) : words.contains(stage);
+        return stageNames.isEmpty() ? !ONLY_WHEN_NAMED.contains(stage) : stageNames.contains(stage);
     }
 
     /** Returns the markers of the document section that these results belong in. */
     Report.Marks marks() {
-        if (words.equals(List.of(GROWTH))) {
+        if (stageNames.equals(List.of(GROWTH))) {
             return Report.Marks.GROWTH;
         }
-        if (words.equals(List.of(DATABASES))) {
+        if (stageNames.equals(List.of(DATABASES))) {
             return Report.Marks.DATABASES;
         }
-        if (words.equals(List.of(PEERS))) {
+        if (stageNames.equals(List.of(PEERS))) {
             return Report.Marks.PEERS;
         }
-        return words.equals(List.of(PROTOCOLS)) ? Report.Marks.PROTOCOLS : Report.Marks.FIGURES;
+        return stageNames.equals(List.of(PROTOCOLS)) ? Report.Marks.PROTOCOLS : Report.Marks.FIGURES;
     }
 
     /** Returns the selected stages that use the shared cluster, in execution order. */

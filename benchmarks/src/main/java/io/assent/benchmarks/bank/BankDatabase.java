@@ -33,10 +33,10 @@ public final class BankDatabase implements AutoCloseable {
      *
      * @param directory the intended data directory
      */
-    public static Optional<String> obstacle(Engine engine, Path directory) {
+    public static Optional<String> unavailableReason(Engine engine, Path directory) {
         return engine == Engine.H2
                 ? Optional.empty()
-                : Command.of(SCRIPT, engine.word(), "--check", directory.toString())
+                : Command.of(SCRIPT, engine.profile(), "--check", directory.toString())
                         .outputIfFailed();
     }
 
@@ -53,11 +53,11 @@ public final class BankDatabase implements AutoCloseable {
         int port = Ports.free();
         ChildProcess server = new ChildProcess(
                 bank + "-database",
-                pinning.on(pinning.all(), List.of(SCRIPT, engine.word(), data.toString(), Integer.toString(port))),
+                pinning.on(pinning.all(), List.of(SCRIPT, engine.profile(), data.toString(), Integer.toString(port))),
                 directory);
         server.start();
         server.awaitReady(START, () -> Ports.isOpen("127.0.0.1", port));
-        String protocol = engine == Engine.POSTGRES ? "postgresql" : engine.word();
+        String protocol = engine == Engine.POSTGRES ? "postgresql" : engine.profile();
         return new BankDatabase(engine, "jdbc:" + protocol + "://127.0.0.1:" + port + "/bank", server);
     }
 
@@ -75,7 +75,7 @@ public final class BankDatabase implements AutoCloseable {
     List<String> settings() {
         List<String> settings = new ArrayList<>(List.of("--spring.datasource.url=" + url));
         if (server != null) {
-            settings.add("--spring.profiles.active=" + engine.word());
+            settings.add("--spring.profiles.active=" + engine.profile());
             settings.add("--spring.datasource.username=bank");
         }
         return settings;

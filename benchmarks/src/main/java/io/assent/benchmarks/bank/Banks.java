@@ -27,7 +27,7 @@ public final class Banks implements AutoCloseable {
     static final char ATOMIC = 'a';
 
     /** The ID prefix of the accounts used for pairs of local transactions, which are not atomic. */
-    static final char TORN = 't';
+    static final char NON_ATOMIC = 't';
 
     private static final int BALANCE = 1_000_000;
     private static final Duration START = Duration.ofMinutes(4);
@@ -80,7 +80,7 @@ public final class Banks implements AutoCloseable {
                     .awaitReady(
                             START, () -> control.get(url.resolve("/accounts")).isPresent());
             for (String account :
-                    Stream.of(ATOMIC, TORN).flatMap(Banks::accounts).toList()) {
+                    Stream.of(ATOMIC, NON_ATOMIC).flatMap(Banks::accounts).toList()) {
                 URI uri = url.resolve("/accounts/" + account);
                 if (control.exchange(uri, "PUT", Map.of("balance", BALANCE)).isEmpty()) {
                     throw new IllegalStateException("Failed to open an account at " + url);

@@ -23,7 +23,7 @@ public enum Engine {
     }
 
     /** Returns the name used for the bank's Spring profile and by the database script. */
-    String word() {
+    String profile() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

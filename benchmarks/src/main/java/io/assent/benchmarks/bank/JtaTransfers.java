@@ -33,12 +33,12 @@ public final class JtaTransfers implements AutoCloseable {
      * @param failed the number of failed transfers
      * @param failure the first failure, if any
      */
-    public record Done(long committed, double median, long failed, String failure) {
+    public record RunResult(long committed, double median, long failed, String failure) {
 
         /** Parses a result line printed by the process. */
-        public static Done parse(String line) {
+        public static RunResult parse(String line) {
             String[] words = line.split(" ", WORDS);
-            return new Done(Long.parseLong(words[0]), Double.parseDouble(words[1]), Long.parseLong(words[2]), words[3]);
+            return new RunResult(Long.parseLong(words[0]), Double.parseDouble(words[1]), Long.parseLong(words[2]), words[3]);
         }
     }
 
@@ -72,9 +72,9 @@ public final class JtaTransfers implements AutoCloseable {
     }
 
     /** Runs transfers for the given duration. */
-    public Done run(Duration time) {
+    public RunResult run(Duration time) {
         process.writeLine(Long.toString(time.toMillis()));
-        return Done.parse(process.readLine());
+        return RunResult.parse(process.readLine());
     }
 
     /** Returns the CPU time of the process. */

@@ -39,16 +39,16 @@ public record Transfers(HttpCalls http, List<URI> banks, String route) implement
         Map<String, Object> body =
                 Map.of("from", account(banks.get(from)), "to", account(banks.get(1 - from)), "amount", "0.01");
         try {
-            HttpCalls.Answer answer = http.post(banks.get(from).resolve(route), JSON.writeValueAsBytes(body));
-            boolean good = answer.status() / 100 == 2;
-            return new Attempt(good ? Attempt.COMMITTED : HttpCalls.wordFor(answer), null, 0);
+            HttpCalls.Response response = http.post(banks.get(from).resolve(route), JSON.writeValueAsBytes(body));
+            boolean good = response.status() / 100 == 2;
+            return new Attempt(good ? Attempt.COMMITTED : HttpCalls.failureLabel(response), null, 0);
         } catch (IOException e) {
             return new Attempt(e.getClass().getSimpleName(), null, 0);
         }
     }
 
     private Map<String, Object> account(URI bank) {
-        char kind = route.equals(PLAIN) ? Banks.TORN : Banks.ATOMIC;
+        char kind = route.equals(PLAIN) ? Banks.NON_ATOMIC : Banks.ATOMIC;
         return Map.of(
                 "bank",
                 bank,

@@ -30,7 +30,7 @@ public final class GrowthStage {
 
     /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
-        TenTimes growth = new TenTimes(report);
+        ScalingTable growth = new ScalingTable(report);
         try {
             Path one = Files.createDirectories(directory.resolve("one"));
             try (OneCoordinator coordinator = new OneCoordinator(settings, pinning, one)) {
@@ -40,11 +40,11 @@ public final class GrowthStage {
             measureCluster(growth, report);
         } finally {
             // Report partial results even if a later measurement fails.
-            growth.tell();
+            growth.addToReport();
         }
     }
 
-    private void measureCluster(TenTimes growth, Report report) throws IOException {
+    private void measureCluster(ScalingTable growth, Report report) throws IOException {
         ClusterSettings coordinators = settings.cluster(pinning)
                 .and("--assent.log.open-transactions=" + (settings.inDoubt() + OPEN_BY_DEFAULT));
         Path several = Files.createDirectories(directory.resolve("cluster"));

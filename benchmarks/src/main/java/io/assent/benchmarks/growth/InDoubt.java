@@ -5,7 +5,7 @@ import io.assent.benchmarks.load.BulkTransactions;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Tally;
 import io.assent.benchmarks.load.Timeline;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.CoordinatorNode;
@@ -34,21 +34,21 @@ final class InDoubt {
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     private final Timeline commits = new Timeline();
-    private final Tally endings = new Tally();
+    private final Tally statuses = new Tally();
 
     private InDoubt() {}
 
     static void measure(BenchmarkFixture fixture, Report report) {
         report.progress("creating " + fixture.settings().inDoubt() + " transactions in doubt");
         CoordinatorNode leader = fixture.cluster().leader();
-        List<Participant> silent = fixture.participants(2, Manner.SILENT);
+        List<Participant> silent = fixture.participants(2, ResponseMode.SILENT);
         Collection<String> transactions = new BulkTransactions(fixture.http(), leader.url(), silent)
                 .make(fixture.settings().inDoubt(), TO_MAKE);
         report.progress("kill -9 of their leader");
         new InDoubt().kill(leader, transactions.size(), fixture, report);
         long lost = new OutcomeCheck(fixture.control(), fixture.cluster().urls())
                 .otherThan("COMMITTED", transactions, silent.getFirst().id());
-        report.demand("growth", "in doubt: lost or reversed by the loss of the leader", lost);
+        report.requireZero("growth", "in doubt: lost or reversed by the loss of the leader", lost);
     }
 
     /** Kills the leader under steady load and reports the results. */
@@ -58,11 +58,11 @@ final class InDoubt {
         long killed;
         long taken;
         try (ClosedLoop loop = new ClosedLoop(fixture.transactions(PATIENCE), CALLERS, this::ended)) {
-            loop.goOn(fixture.settings().steady());
+            loop.runFor(fixture.settings().steady());
             killed = System.nanoTime();
             leader.kill();
             taken = awaitTakenOver(fixture.cluster(), count);
-            loop.goOn(fixture.settings().steady());
+            loop.runFor(fixture.settings().steady());
         }
         double seconds = (taken - killed) / 1e9;
         report.target("growth", all + " in doubt, taken over by a new leader", TAKEN_OVER, seconds);
@@ -72,7 +72,7 @@ final class InDoubt {
         table.row("the same until all were taken over", rate(killed, taken));
         table.row("the same afterwards", rate(taken, taken + steady));
         table.row("longest time without a commit, s", commits.longestGap(killed, taken + steady) / 1e9);
-        table.row("of these callers' transactions not committed", endings.failures());
+        table.row("of these callers' transactions not committed", statuses.failures());
         report.section(
                 "Many in doubt",
                 "Made by POST /v1/batch with votes handed over, two branches each. Their participants never answer a"
@@ -82,7 +82,7 @@ final class InDoubt {
     }
 
     private void ended(Attempt attempt, long ended) {
-        endings.note(attempt.ending());
+        statuses.increment(attempt.status());
         if (attempt.isCommitted()) {
             commits.add(ended);
         }

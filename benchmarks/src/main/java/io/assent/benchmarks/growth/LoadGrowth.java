@@ -4,9 +4,9 @@ import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.ProtocolVariant;
-import io.assent.benchmarks.load.RestTransaction.Terms;
+import io.assent.benchmarks.load.RestTransaction.TransactionOptions;
 import io.assent.benchmarks.load.Workload;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.process.Java;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.BenchmarkFixture;
@@ -28,27 +28,27 @@ final class LoadGrowth {
      */
     private record Loaded(double millis, long bytes) {}
 
-    static void measure(BenchmarkFixture fixture, TenTimes growth, Report report) {
+    static void measure(BenchmarkFixture fixture, ScalingTable growth, Report report) {
         report.progress("ten times the callers, and ten times the branches");
         Loaded once = load(fixture, CALLERS, BRANCHES);
-        Loaded callers = load(fixture, CALLERS * TenTimes.TIMES, BRANCHES);
-        Loaded branches = load(fixture, CALLERS, BRANCHES * TenTimes.TIMES);
-        note(growth, "callers (" + CALLERS + ")", once, callers);
-        note(growth, "branches (" + BRANCHES + ")", once, branches);
+        Loaded callers = load(fixture, CALLERS * ScalingTable.TIMES, BRANCHES);
+        Loaded branches = load(fixture, CALLERS, BRANCHES * ScalingTable.TIMES);
+        recordGrowth(growth, "callers (" + CALLERS + ")", once, callers);
+        recordGrowth(growth, "branches (" + BRANCHES + ")", once, branches);
     }
 
-    private static void note(TenTimes growth, String amount, Loaded once, Loaded tenTimes) {
-        growth.time(amount, "a transaction, median ms", once.millis(), tenTimes.millis());
-        growth.memory(amount, "while callers work", once.bytes(), tenTimes.bytes());
+    private static void recordGrowth(ScalingTable growth, String amount, Loaded once, Loaded scaled) {
+        growth.time(amount, "a transaction, median ms", once.millis(), scaled.millis());
+        growth.memory(amount, "while callers work", once.bytes(), scaled.bytes());
     }
 
     private static Loaded load(BenchmarkFixture fixture, int callers, int branches) {
-        Terms terms = new Terms(ProtocolVariant.TWO_PHASE, branches, Duration.ZERO);
-        Workload transactions = fixture.transactions(fixture.participants(branches, Manner.PROMPT), terms);
+        TransactionOptions options = new TransactionOptions(ProtocolVariant.TWO_PHASE, branches, Duration.ZERO);
+        Workload transactions = fixture.transactions(fixture.participants(branches, ResponseMode.PROMPT), options);
         double median;
         long working;
         try (ClosedLoop loop = new ClosedLoop(transactions, callers, ClosedLoop.Observer.NONE)) {
-            loop.goOn(fixture.settings().ramp());
+            loop.runFor(fixture.settings().ramp());
             Measured measured = loop.window(fixture.settings().window().dividedBy(2), Probe.NONE);
             median = measured.tally().latency().p50();
             working = Java.liveBytes(fixture.cluster().leader().pid());

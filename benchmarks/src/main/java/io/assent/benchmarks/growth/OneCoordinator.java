@@ -50,7 +50,7 @@ final class OneCoordinator implements AutoCloseable {
         this.node = cluster.nodes().getFirst();
     }
 
-    void measure(TenTimes growth, Report report) {
+    void measure(ScalingTable growth, Report report) {
         report.progress("one idle coordinator");
         Polling.pause(settings.window());
         double resident = Footprint.residentBytes(node.pid()) / MB;
@@ -58,7 +58,7 @@ final class OneCoordinator implements AutoCloseable {
         double collected = Footprint.residentBytes(node.pid()) / MB;
         Restarted none = restartWith(0, report);
         report.target("S6", "from start to ready", START, none.seconds());
-        Restarted few = restartWith(settings.finished() / TenTimes.TIMES, report);
+        Restarted few = restartWith(settings.finished() / ScalingTable.TIMES, report);
         Restarted many = restartWith(settings.finished(), report);
 
         String all = Table.number((double) many.finished());

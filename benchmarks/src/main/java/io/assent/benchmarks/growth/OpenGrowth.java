@@ -1,7 +1,7 @@
 package io.assent.benchmarks.growth;
 
 import io.assent.benchmarks.load.OpenTransactions;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.BenchmarkFixture;
 
@@ -15,14 +15,14 @@ final class OpenGrowth {
 
     private record Opened(double seconds, long liveBytes) {}
 
-    static void measure(BenchmarkFixture fixture, TenTimes growth, Report report) {
+    static void measure(BenchmarkFixture fixture, ScalingTable growth, Report report) {
         report.progress("ten times the open transactions, and ten times their branches");
-        int few = Math.max(1, fixture.settings().open() / TenTimes.TIMES);
+        int few = Math.max(1, fixture.settings().open() / ScalingTable.TIMES);
         // The first round warms up the JVM and grows data structures that never shrink.
         var unused = open(fixture, few, BRANCHES);
         Opened once = open(fixture, few, BRANCHES);
-        Opened transactions = open(fixture, few * TenTimes.TIMES, BRANCHES);
-        Opened branches = open(fixture, few, BRANCHES * TenTimes.TIMES);
+        Opened transactions = open(fixture, few * ScalingTable.TIMES, BRANCHES);
+        Opened branches = open(fixture, few, BRANCHES * ScalingTable.TIMES);
         String open = "open transactions (" + few + ")";
         growth.time(open, "to begin them, s", once.seconds(), transactions.seconds());
         growth.memory(open, "while they are open", once.liveBytes(), transactions.liveBytes());
@@ -34,7 +34,7 @@ final class OpenGrowth {
     /** Opens the transactions, measures them and aborts them. */
     private static Opened open(BenchmarkFixture fixture, int count, int branches) {
         OpenTransactions transactions = new OpenTransactions(
-                fixture.http(), fixture.cluster().leader().url(), fixture.participants(branches, Manner.PROMPT));
+                fixture.http(), fixture.cluster().leader().url(), fixture.participants(branches, ResponseMode.PROMPT));
         long before = fixture.settledBytes();
         long begin = System.nanoTime();
         long opened = transactions.begin(count, CALLERS);

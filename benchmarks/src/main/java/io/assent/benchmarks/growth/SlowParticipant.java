@@ -3,9 +3,9 @@ package io.assent.benchmarks.growth;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.OpenLoop;
 import io.assent.benchmarks.load.Probe;
-import io.assent.benchmarks.load.RestTransaction.Terms;
+import io.assent.benchmarks.load.RestTransaction.TransactionOptions;
 import io.assent.benchmarks.load.Workload;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
@@ -24,7 +24,7 @@ final class SlowParticipant {
 
     private static final int ALL = 20;
     private static final Limit CHANGE = Limit.atMost(20, " %");
-    private static final Terms TERMS = Terms.twoPhase(Duration.ZERO);
+    private static final TransactionOptions TERMS = TransactionOptions.twoPhase(Duration.ZERO);
 
     private SlowParticipant() {}
 
@@ -38,8 +38,8 @@ final class SlowParticipant {
         List<Double> changes = new ArrayList<>();
         for (int round = 1; round <= fixture.settings().rounds(); round++) {
             report.progress("round " + round + ", one of " + ALL + " participants is prompt, then slow");
-            Measured prompt = others(fixture, Manner.PROMPT, best / 2);
-            Measured slow = others(fixture, Manner.SLOW, best / 2);
+            Measured prompt = others(fixture, ResponseMode.PROMPT, best / 2);
+            Measured slow = others(fixture, ResponseMode.SLOW, best / 2);
             changes.add(100
                     * (slow.tally().latency().p99() / prompt.tally().latency().p99() - 1));
             row(table, "at once", prompt);
@@ -56,14 +56,14 @@ final class SlowParticipant {
                 table);
     }
 
-    private static void row(Table table, String answers, Measured others) {
-        table.row(answers, ClosedStage.latency(others.tally().latency()), ClosedStage.errors(others));
+    private static void row(Table table, String responses, Measured others) {
+        table.row(responses, ClosedStage.latency(others.tally().latency()), ClosedStage.errors(others));
     }
 
     /** Measures the transactions that do not involve the one participant that responds in the given manner. */
-    private static Measured others(BenchmarkFixture fixture, Manner manner, double rate) {
-        List<Participant> others = fixture.participants(ALL, Manner.PROMPT).subList(1, ALL);
-        Participant one = fixture.participants(1, manner).getFirst();
+    private static Measured others(BenchmarkFixture fixture, ResponseMode responseMode, double rate) {
+        List<Participant> others = fixture.participants(ALL, ResponseMode.PROMPT).subList(1, ALL);
+        Participant one = fixture.participants(1, responseMode).getFirst();
         Workload withIt = fixture.transactions(List.of(one, others.getFirst()), TERMS);
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             beside.execute(() -> run(fixture.settings(), withIt, rate * 0.1));

@@ -5,11 +5,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of one workload operation.
  *
- * @param ending {@link #COMMITTED}, or a failure label: a problem type, status code or exception class
+ * @param status {@link #COMMITTED}, or a failure label: a problem type, status code or exception class
  * @param transaction the transaction ID, or null if there is none
  * @param lastStepNanos the duration of the last request
  */
-public record Attempt(String ending, @Nullable String transaction, long lastStepNanos) {
+public record Attempt(String status, @Nullable String transaction, long lastStepNanos) {
 
     /** The result label of a committed transaction. */
     public static final String COMMITTED = "committed";
@@ -18,11 +18,11 @@ public record Attempt(String ending, @Nullable String transaction, long lastStep
     public static final String ABORTED = "transaction-aborted";
 
     public boolean isCommitted() {
-        return ending.equals(COMMITTED);
+        return status.equals(COMMITTED);
     }
 
     /** Returns whether the server rejected the request without processing it (429 or 503). */
-    public boolean isRefused() {
-        return ending.equals("overloaded") || ending.equals("no-quorum") || ending.equals("not-ready");
+    public boolean isRejected() {
+        return status.equals("overloaded") || status.equals("no-quorum") || status.equals("not-ready");
     }
 }

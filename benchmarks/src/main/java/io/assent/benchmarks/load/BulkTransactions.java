@@ -97,13 +97,13 @@ public final class BulkTransactions {
 
     /** Sends a batch and returns the IDs that have the given outcome. An empty outcome means undecided. */
     private List<String> send(List<BatchRequest.@Nullable Item> items, String outcome) throws IOException {
-        HttpCalls.Answer answer = http.post(batches, json.writeValueAsBytes(new BatchRequest(items)));
+        HttpCalls.Response response = http.post(batches, json.writeValueAsBytes(new BatchRequest(items)));
         List<String> ids = new ArrayList<>();
-        if (answer.status() != 200) {
+        if (response.status() != 200) {
             return ids;
         }
         try {
-            for (String line : answer.body().lines().toList()) {
+            for (String line : response.body().lines().toList()) {
                 JsonNode transaction = json.readTree(line).path("transaction");
                 if (transaction.has("id")
                         && transaction.path("outcome").asString("").equals(outcome)) {

@@ -59,7 +59,7 @@ public final class ClosedLoop implements AutoCloseable {
     }
 
     /** Lets the callers run for the given duration. */
-    public void goOn(Duration time) {
+    public void runFor(Duration time) {
         Polling.pause(time);
     }
 
@@ -78,7 +78,7 @@ public final class ClosedLoop implements AutoCloseable {
     /** Starts a loop, measures one window and closes the loop. */
     public static Measured run(Workload workload, int callerCount, Duration warmUp, Duration time, Probe probe) {
         try (ClosedLoop loop = new ClosedLoop(workload, callerCount, Observer.NONE)) {
-            loop.goOn(warmUp);
+            loop.runFor(warmUp);
             return loop.window(time, probe);
         }
     }

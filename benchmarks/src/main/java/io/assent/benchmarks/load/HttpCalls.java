@@ -68,10 +68,10 @@ public final class HttpCalls implements AutoCloseable {
      * @param links the Link headers
      * @param body the body as text
      */
-    public record Answer(
+    public record Response(
             int status, @Nullable String location, @Nullable String leader, List<String> links, String body) {
 
-        public Answer {
+        public Response {
             links = List.copyOf(links);
         }
     }
@@ -81,7 +81,7 @@ public final class HttpCalls implements AutoCloseable {
      *
      * @throws IOException if no response is received
      */
-    public Answer post(URI uri, byte[] body) throws IOException {
+    public Response post(URI uri, byte[] body) throws IOException {
         return send(ClassicRequestBuilder.post(uri)
                 .setEntity(body, ContentType.APPLICATION_JSON)
                 .build());
@@ -92,13 +92,13 @@ public final class HttpCalls implements AutoCloseable {
      *
      * @throws IOException if no response is received
      */
-    public Answer send(ClassicHttpRequest request) throws IOException {
+    public Response send(ClassicHttpRequest request) throws IOException {
         return http.execute(request, HttpCalls::read);
     }
 
     /** Returns the failure label of a response: its problem type or status code. */
-    public static String wordFor(Answer answer) {
-        return Endings.of(answer);
+    public static String failureLabel(Response response) {
+        return FailureLabels.of(response);
     }
 
     /** Closes idle connections, so that the servers release their memory. */
@@ -106,9 +106,9 @@ public final class HttpCalls implements AutoCloseable {
         pool.closeIdle(TimeValue.ZERO_MILLISECONDS);
     }
 
-    private static Answer read(ClassicHttpResponse response) throws IOException {
+    private static Response read(ClassicHttpResponse response) throws IOException {
         byte[] body = response.getEntity() == null ? null : EntityUtils.toByteArray(response.getEntity());
-        return new Answer(
+        return new Response(
                 response.getCode(),
                 header(response, "Location"),
                 header(response, "Assent-Leader"),

@@ -54,7 +54,7 @@ public final class OpenLoop {
         /**
          * Returns the seconds from the start of the window to the scheduled start of its last failed or slow attempt.
          */
-        public double secondsUntilWell() {
+        public double secondsUntilRecovered() {
             return bad.lastBetween(from, to) / 1e9;
         }
     }
@@ -114,7 +114,7 @@ public final class OpenLoop {
             if (!places.tryAcquire()) {
                 bad.add(intended);
                 if (counted) {
-                    tally.note(NOT_SENT);
+                    tally.increment(NOT_SENT);
                 }
                 return;
             }
@@ -144,7 +144,7 @@ public final class OpenLoop {
         void awaitEnd() {
             try {
                 if (!places.tryAcquire(maxInFlight, TO_END_SECONDS, TimeUnit.SECONDS)) {
-                    tally.note("not ended after " + TO_END_SECONDS + " s");
+                    tally.increment("not ended after " + TO_END_SECONDS + " s");
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -49,7 +49,7 @@ public final class OpenTransactions {
      */
     public long begin(long count, int callers) {
         Callers.each(count, callers, number -> {
-            HttpCalls.Answer begun = http.post(leader.resolve("/v1/transactions"), begin);
+            HttpCalls.Response begun = http.post(leader.resolve("/v1/transactions"), begin);
             String location = begun.location();
             if (location == null) {
                 return;

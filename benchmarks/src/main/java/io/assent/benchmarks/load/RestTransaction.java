@@ -25,7 +25,7 @@ public final class RestTransaction implements Workload {
 
     private final HttpCalls http;
     private final List<URI> nodes;
-    private final Duration patience;
+    private final Duration retryTimeout;
     private final byte[] begin;
     private final List<byte[]> commits = new ArrayList<>();
     private final AtomicInteger node = new AtomicInteger();
@@ -35,13 +35,13 @@ public final class RestTransaction implements Workload {
      *
      * @param variant the protocol variant
      * @param branches the number of branches
-     * @param patience how long to retry a begin or commit request that finds no leader; zero disables retries
+     * @param retryTimeout how long to retry a begin or commit request that finds no leader; zero disables retries
      */
-    public record Terms(ProtocolVariant variant, int branches, Duration patience) {
+    public record TransactionOptions(ProtocolVariant variant, int branches, Duration retryTimeout) {
 
         /** Returns the options for two branches and two-phase commit. */
-        public static Terms twoPhase(Duration patience) {
-            return new Terms(ProtocolVariant.TWO_PHASE, 2, patience);
+        public static TransactionOptions twoPhase(Duration retryTimeout) {
+            return new TransactionOptions(ProtocolVariant.TWO_PHASE, 2, retryTimeout);
         }
     }
 
@@ -51,18 +51,18 @@ public final class RestTransaction implements Workload {
      * @param nodes the base URLs of the coordinators
      * @param participants at least one participant for each branch
      */
-    public RestTransaction(HttpCalls http, List<URI> nodes, List<Participant> participants, Terms terms) {
+    public RestTransaction(HttpCalls http, List<URI> nodes, List<Participant> participants, TransactionOptions options) {
         this.http = http;
         this.nodes = List.copyOf(nodes);
-        this.patience = terms.patience();
+        this.retryTimeout = options.retryTimeout();
         JsonMapper json = JsonMapper.builder()
                 .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
                 .build();
-        this.begin = json.writeValueAsBytes(new BeginRequest(terms.variant().protocol(), "PT30S", null, null, null));
+        this.begin = json.writeValueAsBytes(new BeginRequest(options.variant().protocol(), "PT30S", null, null, null));
         for (int i = 0; i < participants.size(); i++) {
             List<@Nullable CommitBranch> branches = new ArrayList<>();
-            for (int next = i; next < i + terms.branches(); next++) {
-                branches.add(branch(participants.get(next % participants.size()), terms.variant()));
+            for (int next = i; next < i + options.branches(); next++) {
+                branches.add(branch(participants.get(next % participants.size()), options.variant()));
             }
             commits.add(json.writeValueAsBytes(new CommitRequest(branches, null, null)));
         }
@@ -83,9 +83,9 @@ public final class RestTransaction implements Workload {
 
     @Override
     public Attempt attempt(long number) {
-        long patientUntil = System.nanoTime() + patience.toNanos();
+        long patientUntil = System.nanoTime() + retryTimeout.toNanos();
         Step begun = step("/v1/transactions", begin, patientUntil);
-        String location = begun.answer() == null ? null : begun.answer().location();
+        String location = begun.response() == null ? null : begun.response().location();
         if (location == null) {
             return new Attempt(begun.failure(), null, 0);
         }
@@ -97,7 +97,7 @@ public final class RestTransaction implements Workload {
     }
 
     /** A response, if any, and its failure label, which is {@link Attempt#COMMITTED} on success. */
-    private record Step(HttpCalls.@Nullable Answer answer, String failure) {}
+    private record Step(HttpCalls.@Nullable Response response, String failure) {}
 
     private Step step(String path, byte[] body, long patientUntil) {
         Step last = once(path, body);
@@ -109,30 +109,30 @@ public final class RestTransaction implements Workload {
     }
 
     private static boolean isSettled(Step step) {
-        return step.answer() != null
-                && step.answer().status() / 100 != 5
-                && step.answer().status() != 202;
+        return step.response() != null
+                && step.response().status() / 100 != 5
+                && step.response().status() != 202;
     }
 
     private Step once(String path, byte[] body) {
         int asked = node.get();
         try {
-            HttpCalls.Answer answer = http.post(nodes.get(asked).resolve(path), body);
-            follow(asked, answer);
-            boolean good = answer.status() == 200 || answer.status() == 201;
-            return new Step(answer, good ? Attempt.COMMITTED : Endings.of(answer));
+            HttpCalls.Response response = http.post(nodes.get(asked).resolve(path), body);
+            follow(asked, response);
+            boolean good = response.status() == 200 || response.status() == 201;
+            return new Step(response, good ? Attempt.COMMITTED : FailureLabels.of(response));
         } catch (IOException e) {
             next(asked);
-            return new Step(null, Endings.of(e));
+            return new Step(null, FailureLabels.of(e));
         }
     }
 
-    private void follow(int asked, HttpCalls.Answer answer) {
-        String leader = answer.leader();
+    private void follow(int asked, HttpCalls.Response response) {
+        String leader = response.leader();
         int index = leader == null ? -1 : nodes.indexOf(URI.create(leader));
         if (index >= 0 && index != asked) {
             node.compareAndSet(asked, index);
-        } else if (answer.status() == 503) {
+        } else if (response.status() == 503) {
             next(asked);
         }
     }

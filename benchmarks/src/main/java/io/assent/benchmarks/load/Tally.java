@@ -12,7 +12,7 @@ public final class Tally {
 
     private static final int DIGITS = 3;
 
-    private final Map<String, LongAdder> endings = new ConcurrentHashMap<>();
+    private final Map<String, LongAdder> statuses = new ConcurrentHashMap<>();
     private final Histogram committed = new ConcurrentHistogram(DIGITS);
     private final Histogram lastSteps = new ConcurrentHistogram(DIGITS);
     private final Histogram refused = new ConcurrentHistogram(DIGITS);
@@ -23,18 +23,18 @@ public final class Tally {
      * @param nanos its latency, measured from the scheduled start
      */
     public void add(Attempt attempt, long nanos) {
-        endings.computeIfAbsent(attempt.ending(), ending -> new LongAdder()).increment();
+        statuses.computeIfAbsent(attempt.status(), status -> new LongAdder()).increment();
         if (attempt.isCommitted()) {
             committed.recordValue(nanos);
             lastSteps.recordValue(attempt.lastStepNanos());
-        } else if (attempt.isRefused()) {
+        } else if (attempt.isRejected()) {
             refused.recordValue(nanos);
         }
     }
 
     /** Counts a result that has no latency, such as a dropped arrival. */
-    public void note(String ending) {
-        endings.computeIfAbsent(ending, unused -> new LongAdder()).increment();
+    public void increment(String status) {
+        statuses.computeIfAbsent(status, unused -> new LongAdder()).increment();
     }
 
     /** Returns the number of committed attempts. */
@@ -43,17 +43,17 @@ public final class Tally {
     }
 
     /** Returns the number of attempts with the given result label. */
-    public long count(String ending) {
-        LongAdder adder = endings.get(ending);
+    public long count(String status) {
+        LongAdder adder = statuses.get(status);
         return adder == null ? 0 : adder.sum();
     }
 
     /** Returns the number of failed attempts by result label. */
     public Map<String, Long> failures() {
         Map<String, Long> failures = new TreeMap<>();
-        endings.forEach((ending, count) -> {
-            if (!ending.equals(Attempt.COMMITTED)) {
-                failures.put(ending, count.sum());
+        statuses.forEach((status, count) -> {
+            if (!status.equals(Attempt.COMMITTED)) {
+                failures.put(status, count.sum());
             }
         });
         return failures;
@@ -70,7 +70,7 @@ public final class Tally {
     }
 
     /** Returns the latency of the rejected attempts. */
-    public Latency refusalLatency() {
+    public Latency rejectionLatency() {
         return Latency.of(refused);
     }
 }

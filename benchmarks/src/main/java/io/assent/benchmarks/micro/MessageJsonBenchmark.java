@@ -49,7 +49,7 @@ public class MessageJsonBenchmark {
     private List<Message> sent = List.of();
     private List<Reply> replied = List.of();
     private byte[] request = {};
-    private byte[] answer = {};
+    private byte[] response = {};
 
     @Setup(Level.Trial)
     public void prepare() {
@@ -58,7 +58,7 @@ public class MessageJsonBenchmark {
                 .toList();
         replied = sent.stream().map(MessageJsonBenchmark::replyTo).toList();
         request = encodeMessages();
-        answer = encodeReplies();
+        response = encodeReplies();
     }
 
     private static Message message(int number) {
@@ -97,7 +97,7 @@ public class MessageJsonBenchmark {
 
     @Benchmark
     public List<Reply> decodeReplies() {
-        return present(json.readValue(answer, ReplyBatch.class).replies())
+        return present(json.readValue(response, ReplyBatch.class).replies())
                 .map(ReplyForm::toReply)
                 .flatMap(Optional::stream)
                 .toList();

@@ -38,10 +38,10 @@ final class DirectVotes {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
             .build();
-    private final AtomicBoolean told = new AtomicBoolean();
+    private final AtomicBoolean output = new AtomicBoolean();
 
     /** Returns whether the message requests a vote that must be sent to acceptors. */
-    static boolean isAskedFor(MessageForm message) {
+    static boolean isRequested(MessageForm message) {
         List<AcceptorAddress> acceptors = message.acceptors();
         return "PREPARE".equals(message.type()) && acceptors != null && !acceptors.isEmpty();
     }
@@ -73,7 +73,7 @@ final class DirectVotes {
     private void check(
             AcceptorAddress acceptor, int votes, @Nullable HttpResponse<byte[]> response, @Nullable Throwable failure) {
         String trouble = failure != null || response == null ? String.valueOf(failure) : trouble(votes, response);
-        if (!trouble.isEmpty() && told.compareAndSet(false, true)) {
+        if (!trouble.isEmpty() && output.compareAndSet(false, true)) {
             System.err.println("Not every vote was accepted by " + acceptor + ": " + trouble);
         }
     }

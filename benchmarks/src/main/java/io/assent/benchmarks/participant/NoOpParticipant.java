@@ -10,7 +10,7 @@ import org.apache.catalina.Wrapper;
 import org.apache.catalina.startup.Tomcat;
 
 /**
- * A process that simulates any number of participants. Every path under a {@link Manner} prefix is an endpoint. It
+ * A process that simulates any number of participants. Every path under a {@link ResponseMode} prefix is an endpoint. It
  * prints its port and exits when standard input is closed, so it cannot outlive its parent.
  */
 public final class NoOpParticipant {
@@ -30,8 +30,8 @@ public final class NoOpParticipant {
         tomcat.getConnector().setProperty("keepAliveTimeout", "-1");
         Context context = tomcat.addContext("", null);
         Wrapper wrapper = Tomcat.addServlet(context, "participants", new NoOpServlet());
-        for (Manner manner : Manner.values()) {
-            wrapper.addMapping(manner.path() + "/*");
+        for (ResponseMode responseMode : ResponseMode.values()) {
+            wrapper.addMapping(responseMode.path() + "/*");
         }
         wrapper.addMapping(COUNTS);
         tomcat.start();

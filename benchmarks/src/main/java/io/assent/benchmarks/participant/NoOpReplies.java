@@ -26,18 +26,18 @@ public final class NoOpReplies {
      * @param messages the number of messages in the batch
      * @param body the JSON response body
      */
-    public record Answered(int messages, String body) {}
+    public record BatchResponse(int messages, String body) {}
 
     /**
      * Returns the response to a JSON batch.
      *
      * @throws tools.jackson.core.JacksonException if the text is not a valid batch
      */
-    public static Answered to(String batch) {
+    public static BatchResponse to(String batch) {
         List<MessageForm> messages = messages(batch);
         ReplyBatch replies = new ReplyBatch(
                 messages.stream().map(message -> to(message, false)).toList());
-        return new Answered(messages.size(), JSON.writeValueAsString(replies));
+        return new BatchResponse(messages.size(), JSON.writeValueAsString(replies));
     }
 
     static List<MessageForm> messages(String batch) {

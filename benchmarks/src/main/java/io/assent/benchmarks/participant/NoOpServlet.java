@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.core.JacksonException;
 
-/** Replies YES to PREPARE and ACK to every other message, in the {@link Manner} of the endpoint. */
+/** Replies YES to PREPARE and ACK to every other message, in the {@link ResponseMode} of the endpoint. */
 final class NoOpServlet extends HttpServlet {
 
     private static final Duration SLOWNESS = Duration.ofSeconds(2);
@@ -27,7 +27,7 @@ final class NoOpServlet extends HttpServlet {
 
     @Override
     protected void doGet(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        answer(response, new Counts(requests.sum(), messages.sum()));
+        response(response, new Counts(requests.sum(), messages.sum()));
     }
 
     @Override
@@ -41,27 +41,27 @@ final class NoOpServlet extends HttpServlet {
         }
         requests.increment();
         messages.add(all.size());
-        boolean direct = isOf(Manner.DIRECT, request);
+        boolean direct = isOf(ResponseMode.DIRECT, request);
         if (direct) {
-            votes.cast(all.stream().filter(DirectVotes::isAskedFor).toList());
+            votes.cast(all.stream().filter(DirectVotes::isRequested).toList());
         }
-        if (isOf(Manner.SLOW, request)) {
+        if (isOf(ResponseMode.SLOW, request)) {
             Polling.pause(SLOWNESS);
         }
-        boolean silent = isOf(Manner.SILENT, request);
-        answer(
+        boolean silent = isOf(ResponseMode.SILENT, request);
+        response(
                 response,
                 new ReplyBatch(all.stream()
                         .filter(message -> !silent || !"COMMIT".equals(message.type()))
-                        .map(message -> NoOpReplies.to(message, direct && DirectVotes.isAskedFor(message)))
+                        .map(message -> NoOpReplies.to(message, direct && DirectVotes.isRequested(message)))
                         .toList()));
     }
 
-    private static boolean isOf(Manner manner, HttpServletRequest request) {
-        return manner.path().equals(request.getServletPath());
+    private static boolean isOf(ResponseMode responseMode, HttpServletRequest request) {
+        return responseMode.path().equals(request.getServletPath());
     }
 
-    private static void answer(HttpServletResponse response, Object body) throws IOException {
+    private static void response(HttpServletResponse response, Object body) throws IOException {
         byte[] bytes = NoOpReplies.JSON.writeValueAsBytes(body);
         response.setContentType("application/json");
         response.setContentLength(bytes.length);

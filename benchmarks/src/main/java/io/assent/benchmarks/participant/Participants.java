@@ -33,10 +33,10 @@ public final class Participants implements AutoCloseable {
     }
 
     /** Returns the given number of participants, each with its own endpoint. */
-    public List<Participant> named(int count, Manner manner) {
+    public List<Participant> named(int count, ResponseMode responseMode) {
         return IntStream.range(0, count)
                 .mapToObj(n -> "bank-" + n)
-                .map(id -> new Participant(id, base.resolve(manner.path() + "/" + id)))
+                .map(id -> new Participant(id, base.resolve(responseMode.path() + "/" + id)))
                 .toList();
     }
 

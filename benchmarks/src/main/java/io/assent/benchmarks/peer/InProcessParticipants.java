@@ -60,18 +60,18 @@ public final class InProcessParticipants implements AutoCloseable {
                 OutputStream output = socket.getOutputStream()) {
             socket.setTcpNoDelay(true);
             for (HttpRequest request = HttpRequest.read(input); request != null; request = HttpRequest.read(input)) {
-                output.write(answer(request));
+                output.write(response(request));
             }
         } catch (IOException e) {
             // The client disconnected, so no response is needed.
         }
     }
 
-    private byte[] answer(HttpRequest request) {
+    private byte[] response(HttpRequest request) {
         if (request.method().equals("POST")) {
-            NoOpReplies.Answered answered = NoOpReplies.to(request.body());
-            messages.add(answered.messages());
-            return response("application/json", answered.body());
+            NoOpReplies.BatchResponse batchResponse = NoOpReplies.to(request.body());
+            messages.add(batchResponse.messages());
+            return response("application/json", batchResponse.body());
         }
         messages.increment();
         // REST-AT sends the target status and expects the same status in the response.

@@ -26,7 +26,7 @@ public record RestAtTransaction(HttpCalls http, URI coordinator, URI participant
     @Override
     public Attempt attempt(long number) {
         try {
-            HttpCalls.Answer begun = http.send(
+            HttpCalls.Response begun = http.send(
                     ClassicRequestBuilder.post(coordinator).setEntity("", FORM).build());
             if (begun.status() != 201) {
                 return failed("begin", begun);
@@ -34,7 +34,7 @@ public record RestAtTransaction(HttpCalls http, URI coordinator, URI participant
             URI enlist = link(begun, "durable-participant");
             for (String name : List.of("one", "other")) {
                 URI participant = participants.resolve(number + "/" + name);
-                HttpCalls.Answer enlisted = http.send(ClassicRequestBuilder.post(enlist)
+                HttpCalls.Response enlisted = http.send(ClassicRequestBuilder.post(enlist)
                         .setEntity("", FORM)
                         .addHeader(
                                 "Link",
@@ -45,7 +45,7 @@ public record RestAtTransaction(HttpCalls http, URI coordinator, URI participant
                     return failed("enlist", enlisted);
                 }
             }
-            HttpCalls.Answer ended = http.send(ClassicRequestBuilder.put(link(begun, "terminator"))
+            HttpCalls.Response ended = http.send(ClassicRequestBuilder.put(link(begun, "terminator"))
                     .setEntity(COMMITTED, STATUS)
                     .build());
             return ended.status() == 200 && ended.body().contains(COMMITTED)
@@ -56,12 +56,12 @@ public record RestAtTransaction(HttpCalls http, URI coordinator, URI participant
         }
     }
 
-    private static Attempt failed(String step, HttpCalls.Answer answer) {
-        return new Attempt(step + "-" + answer.status(), null, 0);
+    private static Attempt failed(String step, HttpCalls.Response response) {
+        return new Attempt(step + "-" + response.status(), null, 0);
     }
 
-    private static URI link(HttpCalls.Answer answer, String relation) throws IOException {
-        return link(answer.links(), relation);
+    private static URI link(HttpCalls.Response response, String relation) throws IOException {
+        return link(response.links(), relation);
     }
 
     /** Returns the target of the given relation in the {@code Link} headers. */

@@ -47,7 +47,7 @@ public final class SdkTransaction implements Workload {
         try {
             String transaction = template.execute(context -> {
                 String id = context.id().toString();
-                context.answered(host, members);
+                context.batchResponse(host, members);
                 return id;
             });
             return new Attempt(Attempt.COMMITTED, transaction, 0);

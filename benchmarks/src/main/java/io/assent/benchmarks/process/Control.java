@@ -36,7 +36,7 @@ public final class Control {
 
     /** Returns the parsed body of a successful POST, or empty. */
     public <T> Optional<T> post(URI uri, Object body, Class<T> type) {
-        return exchange(uri, "POST", body).flatMap(answer -> read(answer, type));
+        return exchange(uri, "POST", body).flatMap(response -> read(response, type));
     }
 
     /** Sends a request and returns the response body, or empty if the request failed. */

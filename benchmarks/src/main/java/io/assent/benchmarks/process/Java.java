@@ -49,9 +49,9 @@ public final class Java {
     }
 
     /** Runs a diagnostic command in another JVM. */
-    public static String jcmd(long pid, String... words) {
+    public static String jcmd(long pid, String... arguments) {
         List<String> command = new ArrayList<>(List.of(Jvm.tool("jcmd"), Long.toString(pid)));
-        command.addAll(List.of(words));
+        command.addAll(List.of(arguments));
         return Command.of(command).output();
     }
 

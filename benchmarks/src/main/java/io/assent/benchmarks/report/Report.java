@@ -86,7 +86,7 @@ public final class Report {
      *
      * @param number the ID of the target
      */
-    public void demand(String number, String what, long count) {
+    public void requireZero(String number, String what, long count) {
         targets.row(number, what, "0", count, count == 0 ? "yes" : "**no**");
         failed |= count != 0;
     }

@@ -5,9 +5,9 @@ import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.ProtocolVariant;
 import io.assent.benchmarks.load.RestTransaction;
-import io.assent.benchmarks.load.RestTransaction.Terms;
+import io.assent.benchmarks.load.RestTransaction.TransactionOptions;
 import io.assent.benchmarks.load.Workload;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.participant.Participants;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.process.ClusterSettings;
@@ -61,7 +61,7 @@ public final class BenchmarkFixture implements AutoCloseable {
     public void warmUp(Report report) {
         report.progress("warm-up, " + settings.warmUp().toSeconds() + " s");
         try (ClosedLoop loop = callers(WARM_UP_CALLERS)) {
-            loop.goOn(settings.warmUp());
+            loop.runFor(settings.warmUp());
         }
     }
 
@@ -92,12 +92,12 @@ public final class BenchmarkFixture implements AutoCloseable {
     }
 
     List<Participant> participants() {
-        return participants(settings.endpoints(), Manner.PROMPT);
+        return participants(settings.endpoints(), ResponseMode.PROMPT);
     }
 
     /** Returns the given number of no-op participants. */
-    public List<Participant> participants(int count, Manner manner) {
-        return participants.named(count, manner);
+    public List<Participant> participants(int count, ResponseMode responseMode) {
+        return participants.named(count, responseMode);
     }
 
     /** Returns the PID of the participants' process. */
@@ -116,19 +116,19 @@ public final class BenchmarkFixture implements AutoCloseable {
     }
 
     /** Returns a workload that retries for the given duration when there is no leader. */
-    public Workload transactions(Duration patience) {
-        return transactions(participants(), Terms.twoPhase(patience));
+    public Workload transactions(Duration retryTimeout) {
+        return transactions(participants(), TransactionOptions.twoPhase(retryTimeout));
     }
 
     /** Returns a workload that uses the given protocol and waits for both participants. */
     Workload transactions(ProtocolVariant variant) {
-        Manner manner = variant.votesDirectly() ? Manner.DIRECT : Manner.PROMPT;
-        return transactions(participants(settings.endpoints(), manner), new Terms(variant, 2, Duration.ZERO));
+        ResponseMode responseMode = variant.votesDirectly() ? ResponseMode.DIRECT : ResponseMode.PROMPT;
+        return transactions(participants(settings.endpoints(), responseMode), new TransactionOptions(variant, 2, Duration.ZERO));
     }
 
     /** Returns a workload whose transactions use adjacent participants in the list. */
-    public Workload transactions(List<Participant> among, Terms terms) {
-        return new RestTransaction(http, cluster.urls(), among, terms);
+    public Workload transactions(List<Participant> among, TransactionOptions options) {
+        return new RestTransaction(http, cluster.urls(), among, options);
     }
 
     /** Returns a probe for the cost counters. */

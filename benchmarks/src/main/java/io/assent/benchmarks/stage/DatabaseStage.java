@@ -8,7 +8,7 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
-import io.assent.benchmarks.stage.TransferFixture.Way;
+import io.assent.benchmarks.stage.TransferFixture.Approach;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,8 +42,8 @@ public final class DatabaseStage {
     /** Runs the measurements and adds them to the report. Skips engines that are not installed. */
     public void run(Report report) throws IOException {
         Path place = Files.createDirectories(directory.resolve("databases"));
-        letThrough(directory);
-        letThrough(place);
+        makeTraversable(directory);
+        makeTraversable(place);
         Table table = new Table(
                 "database",
                 "transfers by",
@@ -58,10 +58,10 @@ public final class DatabaseStage {
         try (CoordinatorCluster coordinators =
                 CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory)) {
             for (Engine engine : settings.engines()) {
-                Optional<String> obstacle = BankDatabase.obstacle(engine, place);
-                if (obstacle.isPresent()) {
-                    report.progress(obstacle.get());
-                    remarks.add("Left out: " + obstacle.get());
+                Optional<String> unavailableReason = BankDatabase.unavailableReason(engine, place);
+                if (unavailableReason.isPresent()) {
+                    report.progress(unavailableReason.get());
+                    remarks.add("Left out: " + unavailableReason.get());
                 } else {
                     remarks.add(measure(engine, coordinators, place, table, report));
                 }
@@ -74,7 +74,7 @@ public final class DatabaseStage {
     }
 
     /** Makes the directory traversable. Under root, database servers run as other users. */
-    static void letThrough(Path folder) throws IOException {
+    static void makeTraversable(Path folder) throws IOException {
         if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
         }
@@ -96,41 +96,41 @@ public final class DatabaseStage {
             throws IOException {
         report.progress("two banks on " + engine.title());
         Path folder = Files.createDirectories(place.resolve(engine.name()));
-        letThrough(folder);
+        makeTraversable(folder);
         try (TransferFixture fixture = new TransferFixture(engine, cluster, settings, pinning, folder)) {
             report.progress("warm-up, " + settings.warmUp().toSeconds() + " s");
             fixture.warmUp(settings.warmUp());
-            Map<Way, List<TransferSlice>> slices = new EnumMap<>(Way.class);
+            Map<Approach, List<TransferSlice>> slices = new EnumMap<>(Approach.class);
             for (int round = 1; round <= settings.rounds(); round++) {
-                for (Way way : fixture.ways()) {
-                    report.progress(engine.title() + ", round " + round + ", " + way.title());
-                    slices.computeIfAbsent(way, none -> new ArrayList<>())
-                            .add(fixture.slice(way, settings.ramp(), settings.window()));
+                for (Approach approach : fixture.approaches()) {
+                    report.progress(engine.title() + ", round " + round + ", " + approach.title());
+                    slices.computeIfAbsent(approach, none -> new ArrayList<>())
+                            .add(fixture.slice(approach, settings.ramp(), settings.window()));
                 }
             }
-            List<TransferSlice> ours = slices.getOrDefault(Way.ASSENT, List.of());
-            slices.forEach((way, all) -> row(table, engine, way, all, ours));
+            List<TransferSlice> ours = slices.getOrDefault(Approach.ASSENT, List.of());
+            slices.forEach((approach, all) -> row(table, engine, approach, all, ours));
             report.target(
                     "S7",
                     engine.title() + ": processor time of a transfer over two local transactions",
                     OVER_PLAIN,
-                    TransferSlice.ratio(ours, slices.getOrDefault(Way.PLAIN, List.of())));
+                    TransferSlice.ratio(ours, slices.getOrDefault(Approach.PLAIN, List.of())));
             return engine.title() + ": " + fixture.auditSentence();
         }
     }
 
-    private static void row(Table table, Engine engine, Way way, List<TransferSlice> slices, List<TransferSlice> ours) {
+    private static void row(Table table, Engine engine, Approach approach, List<TransferSlice> slices, List<TransferSlice> ours) {
         DoubleSummaryStatistics spread =
                 slices.stream().mapToDouble(TransferSlice::cost).summaryStatistics();
         table.row(
                 engine.title(),
-                way.title(),
+                approach.title(),
                 TransferSlice.median(slices, TransferSlice::rate),
                 TransferSlice.median(slices, TransferSlice::median),
                 Table.number(TransferSlice.median(slices, TransferSlice::cost)) + " (" + Table.number(spread.getMin())
                         + "–" + Table.number(spread.getMax()) + ")",
                 shares(slices),
-                way == Way.ASSENT ? "" : Table.number(TransferSlice.ratio(ours, slices)) + " x",
+                approach == Approach.ASSENT ? "" : Table.number(TransferSlice.ratio(ours, slices)) + " x",
                 String.join(
                         "; ",
                         slices.stream().map(TransferSlice::errors).distinct().toList()));

@@ -43,7 +43,7 @@ public final class KillStage implements Stage {
         long reversed = check.otherThan("ABORTED", watch.aborted, branch);
         report.target("N7", "no commit after kill -9, median", Limit.atMost(2, " s"), median(gaps));
         report.target("N7", "no commit after kill -9, longest", Limit.atMost(4, " s"), Collections.max(gaps));
-        report.demand("N7", "transactions lost or reversed", lost + reversed);
+        report.requireZero("N7", "transactions lost or reversed", lost + reversed);
         Table table = new Table("kill -9 of the leader under " + CALLERS + " callers", "");
         table.row("kills", gaps.size());
         table.row(
@@ -59,11 +59,11 @@ public final class KillStage implements Stage {
     }
 
     private static double killOnce(BenchmarkFixture fixture, ClosedLoop loop, Watch watch) {
-        loop.goOn(fixture.settings().steady());
+        loop.runFor(fixture.settings().steady());
         CoordinatorNode leader = fixture.cluster().leader();
         long killed = System.nanoTime();
         leader.kill();
-        loop.goOn(fixture.settings().steady());
+        loop.runFor(fixture.settings().steady());
         double gap = watch.finished.longestGap(killed - BEFORE.toNanos(), System.nanoTime()) / 1e9;
         leader.start();
         leader.awaitReady(fixture.control());
@@ -89,11 +89,11 @@ public final class KillStage implements Stage {
 
         @Override
         public void ended(Attempt attempt, long ended) {
-            tally.note(attempt.ending());
+            tally.increment(attempt.status());
             if (attempt.isCommitted()) {
                 finished.add(ended);
                 committed.add(String.valueOf(attempt.transaction()));
-            } else if (attempt.ending().equals(Attempt.ABORTED)) {
+            } else if (attempt.status().equals(Attempt.ABORTED)) {
                 aborted.add(String.valueOf(attempt.transaction()));
             }
         }

@@ -4,7 +4,7 @@ import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.OpenTransactions;
 import io.assent.benchmarks.load.Probe;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
@@ -19,7 +19,7 @@ public final class MemoryStage implements Stage {
     public void run(BenchmarkFixture fixture, Report report) {
         report.progress("memory");
         OpenTransactions open = new OpenTransactions(
-                fixture.http(), fixture.cluster().leader().url(), fixture.participants(2, Manner.PROMPT));
+                fixture.http(), fixture.cluster().leader().url(), fixture.participants(2, ResponseMode.PROMPT));
         // Open and abort some transactions first, so that one-time allocations are not measured.
         open.begin(fixture.settings().open() / 10, CALLERS);
         open.abortAll(CALLERS);

@@ -5,7 +5,7 @@ import io.assent.benchmarks.load.Latency;
 import io.assent.benchmarks.load.OpenLoop;
 import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.Workload;
-import io.assent.benchmarks.participant.Manner;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.peer.SdkTransaction;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
@@ -35,12 +35,12 @@ public final class Overload {
         OpenLoop.Result after = new OpenLoop(
                         fixture.transactions(), best / 2, fixture.settings().maxInFlight())
                 .run(Duration.ZERO, fixture.settings().window(), LIMIT, fixture.probe());
-        Latency refusals = twice.window().tally().refusalLatency();
+        Latency rejections = twice.window().tally().rejectionLatency();
         report.target("N10", "goodput at 200 %", GOODPUT, 100 * twice.goodput() / best);
         // Without rejections every caller waits, which also misses the target.
-        double refusal = refusals.max() > 0 ? refusals.p99() : Double.NaN;
-        report.target("N10", "p99 of refusals at 200 %", REFUSAL, refusal);
-        report.target("N10", "time to recover", RECOVERY, after.secondsUntilWell());
+        double rejection = rejections.max() > 0 ? rejections.p99() : Double.NaN;
+        report.target("N10", "p99 of refusals at 200 %", REFUSAL, rejection);
+        report.target("N10", "time to recover", RECOVERY, after.secondsUntilRecovered());
         Table table = new Table("overload", "");
         table.row("offered/s", 2 * best);
         table.row("**committed/s**", twice.goodput());
@@ -50,11 +50,11 @@ public final class Overload {
                 ClosedStage.latency(twice.window().tally().latency()));
         table.row(
                 "p50 / p99 / p99.9 of refusals (429, 503), ms",
-                refusals.max() > 0 ? ClosedStage.latency(refusals) : "nobody was refused");
+                rejections.max() > 0 ? ClosedStage.latency(rejections) : "nobody was refused");
         table.row("not committed", ClosedStage.errors(twice.window()));
         table.row(
                 "at 50 % afterwards: the last that failed or took over 500 ms began after",
-                Table.number(after.secondsUntilWell()) + " s");
+                Table.number(after.secondsUntilRecovered()) + " s");
         table.row("at 50 % afterwards: not committed", ClosedStage.errors(after.window()));
         report.section("Twice the best throughput (N10)", table);
     }
@@ -62,10 +62,10 @@ public final class Overload {
     /** Measures overload through the SDK, which queues callers in the service instead of rejecting them. */
     public static void measureBySdk(BenchmarkFixture fixture, Report report) {
         Settings settings = fixture.settings();
-        Workload transactions = new SdkTransaction(fixture.cluster().urls(), fixture.participants(2, Manner.PROMPT));
+        Workload transactions = new SdkTransaction(fixture.cluster().urls(), fixture.participants(2, ResponseMode.PROMPT));
         report.progress("warm-up of the SDK");
         try (ClosedLoop loop = new ClosedLoop(transactions, PeerStage.MANY, ClosedLoop.Observer.NONE)) {
-            loop.goOn(settings.warmUp());
+            loop.runFor(settings.warmUp());
         }
         double best = BestRate.measure(fixture, transactions, report);
         OpenLoop.Result twice = new OpenLoop(transactions, 2 * best, settings.maxInFlight())

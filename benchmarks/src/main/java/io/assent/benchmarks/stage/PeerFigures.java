@@ -4,7 +4,7 @@ import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
-import io.assent.benchmarks.stage.PeerFixture.Way;
+import io.assent.benchmarks.stage.PeerFixture.Approach;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
@@ -22,7 +22,7 @@ final class PeerFigures {
     private List<Measured> first = List.of();
 
     /** A combination of client and caller count. */
-    record Cell(Way way, int callers) {}
+    record Cell(Approach approach, int callers) {}
 
     void add(Cell cell, Measured measured) {
         rounds.computeIfAbsent(cell, none -> new ArrayList<>()).add(measured);
@@ -35,7 +35,7 @@ final class PeerFigures {
 
     /** Returns the seconds until the end of the first window that reached 80% of the warm rate, or NaN if none did. */
     double secondsUntilWarm() {
-        double warm = median(of(Way.SDK, PeerStage.MANY), Measured::rate);
+        double warm = median(of(Approach.SDK, PeerStage.MANY), Measured::rate);
         double seconds = 0;
         for (Measured window : first) {
             seconds += window.seconds();
@@ -53,14 +53,14 @@ final class PeerFigures {
                 .collect(Collectors.joining(" / ", "The first load, tx/s in equal windows: ", "."));
     }
 
-    private List<Measured> of(Way way, int callers) {
-        return rounds.getOrDefault(new Cell(way, callers), List.of());
+    private List<Measured> of(Approach approach, int callers) {
+        return rounds.getOrDefault(new Cell(approach, callers), List.of());
     }
 
     /** Returns the median ratio of a measurement to Narayana's at the same caller count. */
-    double overNarayana(Way way, int callers, ToDoubleFunction<Measured> figure) {
-        List<Measured> ours = of(way, callers);
-        List<Measured> theirs = of(Way.REST_AT, callers);
+    double overNarayana(Approach approach, int callers, ToDoubleFunction<Measured> figure) {
+        List<Measured> ours = of(approach, callers);
+        List<Measured> theirs = of(Approach.REST_AT, callers);
         return KillStage.median(IntStream.range(0, ours.size())
                 .mapToObj(i -> figure.applyAsDouble(ours.get(i)) / figure.applyAsDouble(theirs.get(i)))
                 .toList());
@@ -101,14 +101,14 @@ final class PeerFigures {
                 "errors");
         rounds.forEach((cell, all) -> table.row(
                 cell.callers(),
-                cell.way().title(),
+                cell.approach().title(),
                 withSpread(all, Measured::rate),
                 median(all, PeerFigures::typical),
                 withSpread(all, PeerFigures::cost),
                 median(all, PeerFigures::messages),
-                cell.way() == Way.REST_AT
+                cell.approach() == Approach.REST_AT
                         ? ""
-                        : Table.number(overNarayana(cell.way(), cell.callers(), Measured::rate)) + " x",
+                        : Table.number(overNarayana(cell.approach(), cell.callers(), Measured::rate)) + " x",
                 String.join(
                         "; ", all.stream().map(ClosedStage::errors).distinct().toList())));
         return table;
@@ -116,34 +116,34 @@ final class PeerFigures {
 
     /** Records the measurements that have targets. */
     void targets(Report report) {
-        rate(report, "S1", Way.SDK, PeerStage.FEW, 5);
-        rate(report, "S1", Way.SDK, PeerStage.MANY, 5);
+        rate(report, "S1", Approach.SDK, PeerStage.FEW, 5);
+        rate(report, "S1", Approach.SDK, PeerStage.MANY, 5);
         cost(report, PeerStage.FEW, 200);
         cost(report, PeerStage.MANY, 150);
-        rate(report, "S3", Way.REST, PeerStage.FEW, 2.2);
-        rate(report, "S3", Way.REST, PeerStage.MANY, 3);
+        rate(report, "S3", Approach.REST, PeerStage.FEW, 2.2);
+        rate(report, "S3", Approach.REST, PeerStage.MANY, 3);
         report.target(
                 "S4", "from the first request to 80 % of the warm rate", Limit.atMost(45, " s"), secondsUntilWarm());
         report.target(
                 "S5",
-                Way.REST.title() + ", one caller: p50 over Narayana's",
+                Approach.REST.title() + ", one caller: p50 over Narayana's",
                 Limit.atMost(1.2, " x"),
-                overNarayana(Way.REST, 1, PeerFigures::typical));
+                overNarayana(Approach.REST, 1, PeerFigures::typical));
     }
 
-    private void rate(Report report, String number, Way way, int callers, double least) {
+    private void rate(Report report, String number, Approach approach, int callers, double least) {
         report.target(
                 number,
-                way.title() + ", " + callers + " callers: rate over Narayana's",
+                approach.title() + ", " + callers + " callers: rate over Narayana's",
                 Limit.atLeast(least, " x"),
-                overNarayana(way, callers, Measured::rate));
+                overNarayana(approach, callers, Measured::rate));
     }
 
     private void cost(Report report, int callers, double most) {
         report.target(
                 "S2",
-                Way.SDK.title() + ", " + callers + " callers: all coordinators",
+                Approach.SDK.title() + ", " + callers + " callers: all coordinators",
                 Limit.atMost(most, " core-us/tx"),
-                median(of(Way.SDK, callers), PeerFigures::cost));
+                median(of(Approach.SDK, callers), PeerFigures::cost));
     }
 }

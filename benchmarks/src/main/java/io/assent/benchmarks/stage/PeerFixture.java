@@ -34,17 +34,17 @@ final class PeerFixture implements AutoCloseable {
     private final RestAtServer theirs;
     private final InProcessParticipants participants = new InProcessParticipants();
     private final HttpCalls http = new HttpCalls(CONNECTIONS);
-    private final Map<Way, Workload> workloads;
+    private final Map<Approach, Workload> workloads;
 
     /** The coordinator and client to measure. */
-    enum Way {
+    enum Approach {
         SDK("Assent by its SDK"),
         REST("Assent by plain REST"),
         REST_AT("Narayana REST-AT");
 
         private final String title;
 
-        Way(String title) {
+        Approach(String title) {
             this.title = title;
         }
 
@@ -61,21 +61,21 @@ final class PeerFixture implements AutoCloseable {
                 .map(id -> new Participant(id, participants.base().resolve(id)))
                 .toList();
         workloads = Map.of(
-                Way.SDK, new SdkTransaction(ours.urls(), two),
-                Way.REST, new RestTransaction(http, ours.urls(), two, RestTransaction.Terms.twoPhase(Duration.ZERO)),
-                Way.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
+                Approach.SDK, new SdkTransaction(ours.urls(), two),
+                Approach.REST, new RestTransaction(http, ours.urls(), two, RestTransaction.TransactionOptions.twoPhase(Duration.ZERO)),
+                Approach.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
     }
 
     /** Runs the callers for the given duration without measuring. */
-    void warmUp(Way way, int callers, Duration time) {
-        try (ClosedLoop loop = new ClosedLoop(workload(way), callers, ClosedLoop.Observer.NONE)) {
-            loop.goOn(time);
+    void warmUp(Approach approach, int callers, Duration time) {
+        try (ClosedLoop loop = new ClosedLoop(workload(approach), callers, ClosedLoop.Observer.NONE)) {
+            loop.runFor(time);
         }
     }
 
     /** Measures consecutive windows that together last the given duration. */
     List<Measured> windows(PeerFigures.Cell cell, int count, Duration time) {
-        try (ClosedLoop loop = new ClosedLoop(workload(cell.way()), cell.callers(), ClosedLoop.Observer.NONE)) {
+        try (ClosedLoop loop = new ClosedLoop(workload(cell.approach()), cell.callers(), ClosedLoop.Observer.NONE)) {
             return Stream.generate(() -> loop.window(time.dividedBy(count), Probe.NONE))
                     .limit(count)
                     .toList();
@@ -84,19 +84,19 @@ final class PeerFixture implements AutoCloseable {
 
     /** Starts the callers and measures one window. */
     Measured window(PeerFigures.Cell cell, Duration ramp, Duration time) {
-        return ClosedLoop.run(workload(cell.way()), cell.callers(), ramp, time, beginning -> figures(cell.way()));
+        return ClosedLoop.run(workload(cell.approach()), cell.callers(), ramp, time, beginning -> figures(cell.approach()));
     }
 
-    private Workload workload(Way way) {
-        Workload workload = workloads.get(way);
+    private Workload workload(Approach approach) {
+        Workload workload = workloads.get(approach);
         if (workload == null) {
-            throw new IllegalStateException("No workload is defined for" + way);
+            throw new IllegalStateException("No workload is defined for" + approach);
         }
         return workload;
     }
 
-    private Map<String, Double> figures(Way way) {
-        Duration cpu = way == Way.REST_AT
+    private Map<String, Double> figures(Approach approach) {
+        Duration cpu = approach == Approach.REST_AT
                 ? theirs.cpu()
                 : ours.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);
         return Map.of(CPU, cpu.toNanos() / 1e3, MESSAGES, (double) participants.messages());

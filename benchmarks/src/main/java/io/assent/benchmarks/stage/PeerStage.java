@@ -7,7 +7,7 @@ import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.PeerFigures.Cell;
-import io.assent.benchmarks.stage.PeerFixture.Way;
+import io.assent.benchmarks.stage.PeerFixture.Approach;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,17 +22,17 @@ public final class PeerStage {
 
     /** In execution order. Combinations that are compared are adjacent. */
     private static final List<Cell> CELLS = List.of(
-            new Cell(Way.SDK, FEW),
-            new Cell(Way.REST_AT, FEW),
-            new Cell(Way.REST, FEW),
-            new Cell(Way.SDK, MANY),
-            new Cell(Way.REST_AT, MANY),
-            new Cell(Way.REST, MANY),
-            new Cell(Way.REST, 1),
-            new Cell(Way.REST_AT, 1));
+            new Cell(Approach.SDK, FEW),
+            new Cell(Approach.REST_AT, FEW),
+            new Cell(Approach.REST, FEW),
+            new Cell(Approach.SDK, MANY),
+            new Cell(Approach.REST_AT, MANY),
+            new Cell(Approach.REST, MANY),
+            new Cell(Approach.REST, 1),
+            new Cell(Approach.REST_AT, 1));
 
     /** The warm-ups after the cluster's first load, which uses the SDK and lasts twice as long as each of them. */
-    private static final List<Way> WARM_UP = List.of(Way.REST, Way.REST_AT, Way.REST_AT);
+    private static final List<Approach> WARM_UP = List.of(Approach.REST, Approach.REST_AT, Approach.REST_AT);
 
     private static final int FIRST_WINDOWS = 10;
 
@@ -60,15 +60,15 @@ public final class PeerStage {
             PeerFigures figures = new PeerFigures();
             report.progress("the first load of the cluster");
             figures.first(fixture.windows(
-                    new Cell(Way.SDK, MANY), FIRST_WINDOWS, settings.warmUp().multipliedBy(2)));
-            for (Way way : WARM_UP) {
-                report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + way.title());
-                fixture.warmUp(way, FEW, settings.warmUp());
+                    new Cell(Approach.SDK, MANY), FIRST_WINDOWS, settings.warmUp().multipliedBy(2)));
+            for (Approach approach : WARM_UP) {
+                report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + approach.title());
+                fixture.warmUp(approach, FEW, settings.warmUp());
             }
 
             for (int round = 1; round <= settings.rounds(); round++) {
                 for (Cell cell : CELLS) {
-                    report.progress("round " + round + ", " + cell.way().title() + ", callers: " + cell.callers());
+                    report.progress("round " + round + ", " + cell.approach().title() + ", callers: " + cell.callers());
                     figures.add(cell, fixture.window(cell, settings.ramp(), settings.window()));
                 }
             }

@@ -29,12 +29,12 @@ public final class ProfileStage implements Stage {
                 .filter(node -> node != leader)
                 .toList();
         try (ClosedLoop loop = new ClosedLoop(fixture.transactions(), CALLERS, ClosedLoop.Observer.NONE)) {
-            loop.goOn(fixture.settings().ramp());
+            loop.runFor(fixture.settings().ramp());
             report.section("Where the time goes: threads", threads(loop, fixture, leader, followers));
             for (CoordinatorNode node : fixture.cluster().nodes()) {
                 record(node, fixture.directory());
             }
-            loop.goOn(fixture.settings().window());
+            loop.runFor(fixture.settings().window());
             fixture.cluster().nodes().forEach(node -> Java.jcmd(node.pid(), "JFR.stop", "name=assent"));
         }
         Profile ofLeader = Profile.read(recording(leader, fixture.directory()));

@@ -22,11 +22,11 @@ public final class ProtocolStage implements Stage {
         Map<ProtocolVariant, List<ClosedStage.Round>> rounds = new EnumMap<>(ProtocolVariant.class);
         List<String> skipped = new ArrayList<>();
         for (ProtocolVariant variant : ProtocolVariant.values()) {
-            String refusal = refusal(fixture, variant);
-            if (refusal.isEmpty()) {
+            String rejection = rejection(fixture, variant);
+            if (rejection.isEmpty()) {
                 rounds.put(variant, new ArrayList<>());
             } else {
-                skipped.add(skipped(variant, refusal));
+                skipped.add(skipped(variant, rejection));
             }
         }
         for (int round = 1; round <= fixture.settings().rounds(); round++) {
@@ -59,15 +59,15 @@ public final class ProtocolStage implements Stage {
     }
 
     /** Returns the report text for a skipped protocol. */
-    static String skipped(ProtocolVariant variant, String refusal) {
+    static String skipped(ProtocolVariant variant, String rejection) {
         return "Left out: " + variant.title() + ", because the coordinators refuse to begin a transaction of "
-                + variant.protocol() + " (" + refusal + ").";
+                + variant.protocol() + " (" + rejection + ").";
     }
 
     /** Returns why the coordinators reject a begin request, or an empty string if they accept it. */
-    private static String refusal(BenchmarkFixture fixture, ProtocolVariant variant) {
+    private static String rejection(BenchmarkFixture fixture, ProtocolVariant variant) {
         Attempt first = fixture.transactions(variant).attempt(0);
-        return first.transaction() == null ? first.ending() : "";
+        return first.transaction() == null ? first.status() : "";
     }
 
     private static ClosedStage.Round round(BenchmarkFixture fixture, ProtocolVariant variant) {

@@ -42,24 +42,24 @@ public final class SoakStage implements Stage {
         // Pools grow to their full size under the first load. That growth is not a leak.
         report.progress(initiators + " initiators, to fill the pools");
         try (ClosedLoop loop = fixture.callers(initiators)) {
-            loop.goOn(part.dividedBy(2));
+            loop.runFor(part.dividedBy(2));
         }
         Map<String, Footprint> before = settled(fixture);
-        Tally endings = new Tally();
+        Tally statuses = new Tally();
         List<Measured> parts = new ArrayList<>();
         List<Map<String, Footprint>> loaded = new ArrayList<>();
         String leader = fixture.cluster().leader().id();
         report.progress(
                 initiators + " initiators for " + fixture.settings().soak().toSeconds() + " s");
         try (ClosedLoop loop = new ClosedLoop(
-                fixture.transactions(), initiators, (attempt, ended) -> endings.note(attempt.ending()))) {
-            loop.goOn(fixture.settings().ramp());
+                fixture.transactions(), initiators, (attempt, ended) -> statuses.increment(attempt.status()))) {
+            loop.runFor(fixture.settings().ramp());
             for (int i = 0; i < PARTS; i++) {
                 parts.add(loop.window(part, fixture.probe()));
                 loaded.add(footprints(fixture));
             }
         }
-        tell(fixture, report, endings, parts, holdings(before, loaded, settled(fixture)));
+        addToReport(fixture, report, statuses, parts, holdings(before, loaded, settled(fixture)));
         report.paragraph(leadership(leader, fixture.cluster().leader().id()));
     }
 
@@ -71,28 +71,28 @@ public final class SoakStage implements Stage {
                         + " or for its collection, and the others elected.";
     }
 
-    private static void tell(
+    private static void addToReport(
             BenchmarkFixture fixture,
             Report report,
-            Tally endings,
+            Tally statuses,
             List<Measured> parts,
-            Map<String, List<Holding>> holdings) {
+            Map<String, List<ResourceUsage>> holdings) {
         Table held = new Table("process", "holds", "idle before", "under load", "idle after", "flat");
         holdings.forEach((process, all) -> all.forEach(holding ->
                 held.row(Stream.concat(Stream.of(process), holding.cells()).toArray())));
         long failed =
-                endings.failures().values().stream().mapToLong(Long::longValue).sum();
+                statuses.failures().values().stream().mapToLong(Long::longValue).sum();
         long grown = holdings.values().stream()
                 .flatMap(List::stream)
                 .filter(holding -> !holding.isFlat())
                 .count();
         int initiators = fixture.settings().initiators();
-        report.demand("soak", initiators + " initiators, no fault: attempts that failed", failed);
-        report.demand("soak", "figures of processes that are not flat", grown);
+        report.requireZero("soak", initiators + " initiators, no fault: attempts that failed", failed);
+        report.requireZero("soak", "figures of processes that are not flat", grown);
         report.section(
                 initiators + " initiators, no fault",
-                endings.committed() + " transactions committed; failed: "
-                        + (failed == 0 ? "none" : endings.failures())
+                statuses.committed() + " transactions committed; failed: "
+                        + (failed == 0 ? "none" : statuses.failures())
                         + ". Each part ends with a full collection in every process,"
                         + " under load; idle means that the initiators have closed their connections.",
                 parts(parts),
@@ -138,15 +138,15 @@ public final class SoakStage implements Stage {
         return footprints;
     }
 
-    private static Map<String, List<Holding>> holdings(
+    private static Map<String, List<ResourceUsage>> holdings(
             Map<String, Footprint> before, List<Map<String, Footprint>> loaded, Map<String, Footprint> after) {
-        Map<String, List<Holding>> holdings = new TreeMap<>();
+        Map<String, List<ResourceUsage>> holdings = new TreeMap<>();
         before.forEach((process, first) -> {
             List<Footprint> meanwhile = loaded.stream()
                     .flatMap(each -> Stream.ofNullable(each.get(process)))
                     .toList();
             Footprint last = Objects.requireNonNull(after.get(process), process);
-            Series series = (what, slack, figure) -> new Holding(
+            Series series = (what, slack, figure) -> new ResourceUsage(
                     what,
                     figure.applyAsLong(first),
                     meanwhile.stream().map(figure::applyAsLong).toList(),
@@ -163,6 +163,6 @@ public final class SoakStage implements Stage {
     }
 
     private interface Series {
-        Holding of(String what, long slack, ToLongFunction<Footprint> figure);
+        ResourceUsage of(String what, long slack, ToLongFunction<Footprint> figure);
     }
 }

@@ -36,7 +36,7 @@ final class TransferFixture implements AutoCloseable {
     private final @Nullable TransferFixture baseline;
 
     /** A transfer method. */
-    enum Way {
+    enum Approach {
         ASSENT("Assent"),
         BASELINE("Assent, baseline build"),
         PLAIN("two local transactions"),
@@ -44,7 +44,7 @@ final class TransferFixture implements AutoCloseable {
 
         private final String title;
 
-        Way(String title) {
+        Approach(String title) {
             this.title = title;
         }
 
@@ -87,14 +87,14 @@ final class TransferFixture implements AutoCloseable {
 
     private static Path baselineDirectory(Path parent) throws IOException {
         Path directory = Files.createDirectories(parent.resolve("baseline"));
-        DatabaseStage.letThrough(directory);
+        DatabaseStage.makeTraversable(directory);
         return directory;
     }
 
     /** Returns the ways for which processes are running. */
-    List<Way> ways() {
-        return Stream.of(Way.values())
-                .filter(way -> (way != Way.JTA || jta != null) && (way != Way.BASELINE || baseline != null))
+    List<Approach> approaches() {
+        return Stream.of(Approach.values())
+                .filter(approach -> (approach != Approach.JTA || jta != null) && (approach != Approach.BASELINE || baseline != null))
                 .toList();
     }
 
@@ -113,7 +113,7 @@ final class TransferFixture implements AutoCloseable {
 
     private void warmUp(String route, Duration time) {
         try (ClosedLoop loop = loop(route)) {
-            loop.goOn(time);
+            loop.runFor(time);
         }
     }
 
@@ -122,30 +122,30 @@ final class TransferFixture implements AutoCloseable {
     }
 
     /** Measures one window of a transfer method after a ramp-up. */
-    TransferSlice slice(Way way, Duration ramp, Duration window) {
-        if (way == Way.BASELINE && baseline != null) {
-            return baseline.slice(Way.ASSENT, ramp, window);
+    TransferSlice slice(Approach approach, Duration ramp, Duration window) {
+        if (approach == Approach.BASELINE && baseline != null) {
+            return baseline.slice(Approach.ASSENT, ramp, window);
         }
-        if (way == Way.JTA && jta != null) {
+        if (approach == Approach.JTA && jta != null) {
             jta.run(ramp);
-            Map<String, Double> before = cpu(way);
+            Map<String, Double> before = cpu(approach);
             long begin = System.nanoTime();
-            JtaTransfers.Done done = jta.run(window);
+            JtaTransfers.RunResult done = jta.run(window);
             double seconds = (System.nanoTime() - begin) / 1e9;
-            return TransferSlice.of(done, seconds, before, cpu(way));
+            return TransferSlice.of(done, seconds, before, cpu(approach));
         }
-        try (ClosedLoop loop = loop(way == Way.ASSENT ? Transfers.JOINT : Transfers.PLAIN)) {
-            loop.goOn(ramp);
-            return TransferSlice.of(loop.window(window, beginning -> cpu(way)));
+        try (ClosedLoop loop = loop(approach == Approach.ASSENT ? Transfers.JOINT : Transfers.PLAIN)) {
+            loop.runFor(ramp);
+            return TransferSlice.of(loop.window(window, beginning -> cpu(approach)));
         }
     }
 
     /** Returns the CPU microseconds of the processes that the transfer method involves. */
-    private Map<String, Double> cpu(Way way) {
-        Duration coordinators = way == Way.ASSENT
+    private Map<String, Double> cpu(Approach approach) {
+        Duration coordinators = approach == Approach.ASSENT
                 ? cluster.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus)
                 : Duration.ZERO;
-        Duration services = way == Way.JTA && jta != null ? jta.cpu() : banks.cpu();
+        Duration services = approach == Approach.JTA && jta != null ? jta.cpu() : banks.cpu();
         Duration servers = databases.stream().map(BankDatabase::cpu).reduce(Duration.ZERO, Duration::plus);
         return Map.of(
                 TransferSlice.COORDINATORS, micros(coordinators),

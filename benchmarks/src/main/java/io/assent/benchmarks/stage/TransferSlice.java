@@ -37,7 +37,7 @@ record TransferSlice(
     }
 
     static TransferSlice of(
-            JtaTransfers.Done done, double seconds, Map<String, Double> before, Map<String, Double> after) {
+            JtaTransfers.RunResult done, double seconds, Map<String, Double> before, Map<String, Double> after) {
         double count = Math.max(1, done.committed());
         return new TransferSlice(
                 done.committed() / seconds,

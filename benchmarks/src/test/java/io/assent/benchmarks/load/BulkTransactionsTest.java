@@ -32,7 +32,7 @@ class BulkTransactionsTest {
     @BeforeEach
     void start() throws IOException {
         coordinator = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        coordinator.createContext("/v1/batch", this::answer);
+        coordinator.createContext("/v1/batch", this::respond);
         coordinator.start();
     }
 
@@ -42,7 +42,7 @@ class BulkTransactionsTest {
     }
 
     /** Begins all, and commits all but the first one ever asked for, which it refuses. */
-    private void answer(HttpExchange exchange) throws IOException {
+    private void respond(HttpExchange exchange) throws IOException {
         JsonNode requests = JsonMapper.shared()
                 .readTree(exchange.getRequestBody().readAllBytes())
                 .path("requests");

@@ -33,7 +33,7 @@ class LoopTest {
         assertThat(result.window().tally().committed()).isEqualTo(50);
         assertThat(result.window().tally().failures()).isEqualTo(Map.of("overloaded", 50L));
         assertThat(result.window().seconds()).isEqualTo(0.2);
-        assertThat(result.secondsUntilWell()).isGreaterThan(0.1).isLessThan(0.2);
+        assertThat(result.secondsUntilRecovered()).isGreaterThan(0.1).isLessThan(0.2);
     }
 
     @Test

@@ -10,8 +10,8 @@ class TallyTest {
 
     private static final long MILLI = 1_000_000;
 
-    private static Attempt ended(String ending) {
-        return new Attempt(ending, null, 2 * MILLI);
+    private static Attempt ended(String status) {
+        return new Attempt(status, null, 2 * MILLI);
     }
 
     @Test
@@ -36,7 +36,7 @@ class TallyTest {
         tally.add(ended("no-quorum"), 7 * MILLI);
         tally.add(ended("SocketTimeoutException"), 9_000 * MILLI);
 
-        assertThat(tally.refusalLatency().p99()).isCloseTo(7, within(0.1));
+        assertThat(tally.rejectionLatency().p99()).isCloseTo(7, within(0.1));
         assertThat(tally.failures()).isEqualTo(Map.of("overloaded", 1L, "no-quorum", 1L, "SocketTimeoutException", 1L));
     }
 

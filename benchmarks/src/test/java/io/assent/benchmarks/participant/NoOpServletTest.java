@@ -44,9 +44,9 @@ class NoOpServletTest {
 
     private void accept(HttpExchange exchange) throws IOException {
         votes.add(JSON.readValue(exchange.getRequestBody().readAllBytes(), VotesForm.class));
-        byte[] answer = "{\"replies\":[{\"accepted\":true}]}".getBytes(StandardCharsets.UTF_8);
-        exchange.sendResponseHeaders(200, answer.length);
-        exchange.getResponseBody().write(answer);
+        byte[] response = "{\"replies\":[{\"accepted\":true}]}".getBytes(StandardCharsets.UTF_8);
+        exchange.sendResponseHeaders(200, response.length);
+        exchange.getResponseBody().write(response);
         exchange.close();
     }
 

@@ -26,7 +26,7 @@ class PeerTest {
 
             assertThat(http.post(one, batch.getBytes(StandardCharsets.UTF_8)).body())
                     .contains("\"VOTE\"", "\"YES\"", "\"ACK\"");
-            HttpCalls.Answer prepared = http.send(ClassicRequestBuilder.put(one)
+            HttpCalls.Response prepared = http.send(ClassicRequestBuilder.put(one)
                     .setEntity("txstatus=TransactionPrepared", ContentType.create("application/txstatus"))
                     .build());
 

@@ -69,10 +69,10 @@ class ReportTest {
         Report report = new Report(sink(), sink());
         report.target("N1", "cost", Limit.atMost(300, " us"), 301);
         report.target("N5", "share", Limit.atLeast(50, " %"), 50);
-        report.demand("soak", "attempts that failed", 0);
+        report.requireZero("soak", "attempts that failed", 0);
         assertThat(report.hasFailed()).isFalse();
 
-        report.demand("N7", "lost", 1);
+        report.requireZero("N7", "lost", 1);
         assertThat(report.hasFailed()).isTrue();
 
         report.targets();

@@ -51,8 +51,8 @@ class StageTest {
         assertThat(grown(400, List.of(600L, 661L), 440).isFlat()).isFalse();
     }
 
-    private static Holding grown(long before, List<Long> loaded, long after) {
-        return new Holding("threads", before, loaded, after, 8);
+    private static ResourceUsage grown(long before, List<Long> loaded, long after) {
+        return new ResourceUsage("threads", before, loaded, after, 8);
     }
 
     @Test
@@ -79,26 +79,26 @@ class StageTest {
     @Test
     void what_another_process_counted_becomes_a_slice() {
         TransferSlice slice = TransferSlice.of(
-                JtaTransfers.Done.parse("500 12.500 1 java.sql.SQLException: no connection"),
+                JtaTransfers.RunResult.parse("500 12.500 1 java.sql.SQLException: no connection"),
                 2,
                 Map.of(TransferSlice.SERVICES, 1_000.0, TransferSlice.DATABASES, 0.0),
                 Map.of(TransferSlice.SERVICES, 101_000.0, TransferSlice.DATABASES, 50_000.0));
 
         assertThat(slice)
                 .isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100, "1: java.sql.SQLException: no connection"));
-        assertThat(JtaTransfers.Done.parse("500 12.500 0 ").failed()).isZero();
+        assertThat(JtaTransfers.RunResult.parse("500 12.500 0 ").failed()).isZero();
     }
 
     @Test
     void peers_are_compared_with_as_many_callers_in_the_same_round() {
         PeerFigures figures = new PeerFigures();
         for (int[] rates : new int[][] {{60, 10}, {30, 10}, {100, 25}}) {
-            figures.add(new PeerFigures.Cell(PeerFixture.Way.SDK, 64), transactions(rates[0]));
-            figures.add(new PeerFigures.Cell(PeerFixture.Way.REST_AT, 64), transactions(rates[1]));
-            figures.add(new PeerFigures.Cell(PeerFixture.Way.REST_AT, 1), transactions(1));
+            figures.add(new PeerFigures.Cell(PeerFixture.Approach.SDK, 64), transactions(rates[0]));
+            figures.add(new PeerFigures.Cell(PeerFixture.Approach.REST_AT, 64), transactions(rates[1]));
+            figures.add(new PeerFigures.Cell(PeerFixture.Approach.REST_AT, 1), transactions(1));
         }
 
-        assertThat(figures.overNarayana(PeerFixture.Way.SDK, 64, Measured::rate))
+        assertThat(figures.overNarayana(PeerFixture.Approach.SDK, 64, Measured::rate))
                 .isEqualTo(4);
         assertThat(figures.table().toString()).contains("| 64 | Assent by its SDK | 60.0 (30.0–100) |", "| 4.00 x |");
     }
@@ -114,7 +114,7 @@ class StageTest {
     @Test
     void a_cluster_is_warm_with_the_first_window_near_its_later_rate() {
         PeerFigures figures = new PeerFigures();
-        figures.add(new PeerFigures.Cell(PeerFixture.Way.SDK, 256), transactions(100));
+        figures.add(new PeerFigures.Cell(PeerFixture.Approach.SDK, 256), transactions(100));
         figures.first(List.of(transactions(10), transactions(79)));
         assertThat(figures.secondsUntilWarm()).isNaN();
 

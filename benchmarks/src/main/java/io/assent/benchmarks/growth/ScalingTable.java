@@ -5,7 +5,7 @@ import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 
 /** Checks that time and memory grow at most linearly when an input grows tenfold. */
-final class TenTimes {
+final class ScalingTable {
 
     /** The scale factor. */
     static final int TIMES = 10;
@@ -18,7 +18,7 @@ final class TenTimes {
     private final Report report;
     private final Table table = new Table("ten times the", "takes", "once", "ten times", "grows by");
 
-    TenTimes(Report report) {
+    ScalingTable(Report report) {
         this.report = report;
     }
 
@@ -28,19 +28,19 @@ final class TenTimes {
      * @param amount the input that was scaled
      * @param what the measured operation and its unit
      */
-    void time(String amount, String what, double once, double tenTimes) {
-        double growth = tenTimes / once;
+    void time(String amount, String what, double once, double scaled) {
+        double growth = scaled / once;
         report.target("growth", "ten times the " + amount + ": " + what, AS_FAST, growth);
-        table.row(amount, what, once, tenTimes, Table.number(growth) + " x");
+        table.row(amount, what, once, scaled, Table.number(growth) + " x");
     }
 
     /** Records memory use at both scales. Values are raised to at least 1 MB to mask garbage collection noise. */
-    void memory(String amount, String what, long once, long tenTimes) {
-        time(amount, what + ", MB", Math.max(1, once / MB), Math.max(1, tenTimes / MB));
+    void memory(String amount, String what, long once, long scaled) {
+        time(amount, what + ", MB", Math.max(1, once / MB), Math.max(1, scaled / MB));
     }
 
     /** Adds the recorded values to the report. */
-    void tell() {
+    void addToReport() {
         report.section(
                 "Ten times as much",
                 "What grows as fast as its cause grows by 10 x; a tenth more is noise. Memory is live heap of the"

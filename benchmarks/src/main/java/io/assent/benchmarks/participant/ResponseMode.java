@@ -1,7 +1,7 @@
 package io.assent.benchmarks.participant;
 
 /** The response behavior of a participant, selected by the first segment of its endpoint path. */
-public enum Manner {
+public enum ResponseMode {
     /** Responds immediately. */
     PROMPT("/participants"),
     /** Responds immediately and also sends its votes to the acceptors (Paxos Commit). */
@@ -13,7 +13,7 @@ public enum Manner {
 
     private final String path;
 
-    Manner(String path) {
+    ResponseMode(String path) {
         this.path = path;
     }
 

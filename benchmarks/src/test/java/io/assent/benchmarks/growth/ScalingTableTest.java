@@ -9,22 +9,22 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-class TenTimesTest {
+class ScalingTableTest {
 
-    private final ByteArrayOutputStream told = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private final Report report = new Report(
-            new PrintStream(told, true, StandardCharsets.UTF_8),
+            new PrintStream(output, true, StandardCharsets.UTF_8),
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
 
     @Test
     void what_grows_faster_than_its_cause_misses_the_target() {
-        TenTimes growth = new TenTimes(report);
+        ScalingTable growth = new ScalingTable(report);
         growth.time("callers", "a transaction, ms", 2, 20);
         growth.time("branches", "a transaction, ms", 2, 23);
-        growth.tell();
+        growth.addToReport();
         report.targets();
 
-        assertThat(told.toString(StandardCharsets.UTF_8))
+        assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("| callers | a transaction, ms | 2.00 | 20.0 | 10.0 x |")
                 .contains("ten times the callers: a transaction, ms | <= 11.0 x | 10.0 x | yes |")
                 .contains("ten times the branches: a transaction, ms | <= 11.0 x | 11.5 x | **no** |");
@@ -32,10 +32,10 @@ class TenTimesTest {
 
     @Test
     void less_than_a_megabyte_is_noise() {
-        TenTimes growth = new TenTimes(report);
+        ScalingTable growth = new ScalingTable(report);
         growth.memory("callers", "heap", -40_000, 8_000_000);
-        growth.tell();
+        growth.addToReport();
 
-        assertThat(told.toString(StandardCharsets.UTF_8)).contains("| callers | heap, MB | 1.00 | 8.00 | 8.00 x |");
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("| callers | heap, MB | 1.00 | 8.00 | 8.00 x |");
     }
 }

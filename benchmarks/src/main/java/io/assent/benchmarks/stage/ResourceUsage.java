@@ -10,11 +10,11 @@ import java.util.stream.Stream;
  * @param what the resource and its unit
  * @param slack the growth that does not count as a leak; 10% is allowed if that is more
  */
-record Holding(String what, long before, List<Long> loaded, long after, long slack) {
+record ResourceUsage(String what, long before, List<Long> loaded, long after, long slack) {
 
     private static final int SHARE = 10;
 
-    Holding {
+    ResourceUsage {
         loaded = List.copyOf(loaded);
     }
 
