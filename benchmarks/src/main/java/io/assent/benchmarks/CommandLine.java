@@ -101,8 +101,8 @@ record CommandLine(Settings settings, List<String> stageNames) {
         for (String stageName : stageNames) {
             if (!known.contains(stageName)) {
                 throw new IllegalArgumentException(
-                        "Unknown stage \"" + stageName + "\". Valid stages: " + String.join(", ", known) + ". By default, all run except "
-                                + String.join(", ", ONLY_WHEN_NAMED) + ".");
+                        "Unknown stage \"" + stageName + "\". Valid stages: " + String.join(", ", known)
+                                + ". By default, all run except " + String.join(", ", ONLY_WHEN_NAMED) + ".");
             }
         }
         return new CommandLine(settings(line), stageNames);

@@ -95,7 +95,7 @@ public final class LoadGenerator {
     private Table conditions(Path directory) throws IOException {
         Table table = Machine.describe(directory);
         table.row("coordinators", settings.nodes() + ", JVM options " + String.join(" ", settings.jvm()));
-        table.row("coordinators' settings", settings.argument().isEmpty() ? "defaults" : settings.argument());
+        table.row("coordinator properties", settings.argument().isEmpty() ? "defaults" : settings.argument());
         if (!line.stages().isEmpty()) {
             table.row(
                     "transactions",

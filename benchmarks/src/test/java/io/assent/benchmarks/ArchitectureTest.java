@@ -8,11 +8,10 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
-/** JMH's generated classes are left out: their names and fields are JMH's own. */
+/** Checks the architecture rules. Classes that JMH generates are excluded. */
 @AnalyzeClasses(packages = "io.assent.benchmarks", importOptions = ArchitectureTest.NotGenerated.class)
 class ArchitectureTest {
 
-    /** Everything but what JMH generates. */
     static final class NotGenerated implements ImportOption {
         @Override
         public boolean includes(Location location) {

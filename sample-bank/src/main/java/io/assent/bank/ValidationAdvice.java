@@ -57,11 +57,14 @@ class ValidationAdvice extends ResponseEntityExceptionHandler {
         String parameter =
                 Objects.requireNonNullElse(result.getMethodParameter().getParameterName(), "parameter");
         return result.getResolvableErrors().stream()
-                .map(error -> error instanceof FieldError fieldError ? toInvalidField(fieldError) : toInvalidField(parameter, error));
+                .map(error -> error instanceof FieldError fieldError
+                        ? toInvalidField(fieldError)
+                        : toInvalidField(parameter, error));
     }
 
     private static InvalidField toInvalidField(ObjectError error) {
-        return toInvalidField(error instanceof FieldError fieldError ? fieldError.getField() : error.getObjectName(), error);
+        return toInvalidField(
+                error instanceof FieldError fieldError ? fieldError.getField() : error.getObjectName(), error);
     }
 
     private static InvalidField toInvalidField(String name, MessageSourceResolvable error) {

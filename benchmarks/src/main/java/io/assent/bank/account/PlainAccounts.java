@@ -20,10 +20,10 @@ class PlainAccounts {
     @Transactional
     AccountView move(String id, BigDecimal amount) {
         if (accounts.add(id, amount) == 0) {
-            throw AccountException.tooLittle(id);
+            throw AccountException.insufficientFunds(id);
         }
         String call = UUID.randomUUID().toString();
         ledger.save(new LedgerEntry(call, call, id, amount));
-        return accounts.findById(id).map(AccountView::of).orElseThrow(() -> AccountException.unknown(id));
+        return accounts.findById(id).map(AccountView::of).orElseThrow(() -> AccountException.notFound(id));
     }
 }

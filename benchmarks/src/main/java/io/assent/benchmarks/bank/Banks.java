@@ -115,7 +115,7 @@ public final class Banks implements AutoCloseable {
             }
         }
         return "Money before " + expected + ", after " + sum + ": "
-                + (expected.compareTo(sum) == 0 ? "none was lost or made." : "**they differ**.");
+                + (expected.compareTo(sum) == 0 ? "the totals match." : "**they differ**.");
     }
 
     @Override

@@ -38,7 +38,8 @@ public final class JtaTransfers implements AutoCloseable {
         /** Parses a result line printed by the process. */
         public static RunResult parse(String line) {
             String[] words = line.split(" ", WORDS);
-            return new RunResult(Long.parseLong(words[0]), Double.parseDouble(words[1]), Long.parseLong(words[2]), words[3]);
+            return new RunResult(
+                    Long.parseLong(words[0]), Double.parseDouble(words[1]), Long.parseLong(words[2]), words[3]);
         }
     }
 

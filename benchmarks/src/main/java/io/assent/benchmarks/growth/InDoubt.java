@@ -5,8 +5,8 @@ import io.assent.benchmarks.load.BulkTransactions;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Tally;
 import io.assent.benchmarks.load.Timeline;
-import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.participant.Participants.Participant;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.CoordinatorNode;
 import io.assent.benchmarks.report.Limit;
@@ -75,9 +75,10 @@ final class InDoubt {
         table.row("of these callers' transactions not committed", statuses.failures());
         report.section(
                 "Many in doubt",
-                "Made by POST /v1/batch with votes handed over, two branches each. Their participants never answer a"
-                        + " COMMIT; assent.log.open-transactions makes room for them. Taken over is what the new leader"
-                        + " counts in assent.adopted.",
+                "The transactions are created with POST /v1/batch, with two branches each and the"
+                        + " votes included. Their participants never acknowledge COMMIT, and"
+                        + " assent.log.open-transactions is raised to fit them. The new leader's"
+                        + " assent.adopted metric shows how many it has taken over.",
                 table);
     }
 

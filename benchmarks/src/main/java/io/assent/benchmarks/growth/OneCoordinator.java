@@ -75,9 +75,11 @@ final class OneCoordinator implements AutoCloseable {
         table.row("**from restart to ready, " + all + " finished, s**", many.seconds());
         report.section(
                 "One coordinator, idle and restarted",
-                "With no size of heap given, idle for " + settings.window().toSeconds() + " s after its start. Then"
-                        + " transactions without branches were finished by POST /v1/batch: each is one record in the"
-                        + " log, where one with two branches is three. The restarts follow a kill -9.",
+                "The coordinator uses the default heap size and is idle for "
+                        + settings.window().toSeconds()
+                        + " s after startup. POST /v1/batch then finishes transactions without branches."
+                        + " Each writes one log record, whereas a transaction with two branches writes"
+                        + " three. Each restart follows a kill -9.",
                 table);
     }
 

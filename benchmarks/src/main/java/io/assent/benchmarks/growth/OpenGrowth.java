@@ -42,8 +42,8 @@ final class OpenGrowth {
         long after = fixture.settledBytes();
         long aborted = transactions.abortAll(CALLERS);
         if (opened < count || aborted < count) {
-            throw new IllegalStateException(
-                    "Expected to begin and abort " + count + " transactions, but began " + opened + " and aborted " + aborted);
+            throw new IllegalStateException("Expected to begin and abort " + count + " transactions, but began "
+                    + opened + " and aborted " + aborted);
         }
         return new Opened(seconds, after - before);
     }

@@ -43,8 +43,8 @@ final class ScalingTable {
     void addToReport() {
         report.section(
                 "Ten times as much",
-                "What grows as fast as its cause grows by 10 x; a tenth more is noise. Memory is live heap of the"
-                        + " leader beyond what it has when it is idle, and at least 1 MB.",
+                "Linear growth is 10 x, and another 10% is allowed for noise. Memory is the"
+                        + " leader's live heap above its idle level, counted as at least 1 MB.",
                 table);
     }
 }

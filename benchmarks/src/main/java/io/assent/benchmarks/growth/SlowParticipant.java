@@ -5,8 +5,8 @@ import io.assent.benchmarks.load.OpenLoop;
 import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.RestTransaction.TransactionOptions;
 import io.assent.benchmarks.load.Workload;
-import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.participant.Participants.Participant;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
@@ -34,7 +34,8 @@ final class SlowParticipant {
      * @param best the peak throughput in commits per second; the load is half of it
      */
     static void measure(BenchmarkFixture fixture, double best, Report report) {
-        Table table = new Table("the one answers", "p50 / p99 / p99.9 ms of the others", "errors of the others");
+        Table table =
+                new Table("slow participant responds", "p50 / p99 / p99.9 ms of the others", "errors of the others");
         List<Double> changes = new ArrayList<>();
         for (int round = 1; round <= fixture.settings().rounds(); round++) {
             report.progress("round " + round + ", one of " + ALL + " participants is prompt, then slow");
@@ -49,8 +50,9 @@ final class SlowParticipant {
         report.target("growth", "one slow participant: p99 of the others grows by", CHANGE, change);
         report.section(
                 "One slow participant of " + ALL,
-                Table.number(best / 2) + " transactions arrive each second, half of what the cluster can do. Each has"
-                        + " two branches; a tenth has one at the participant in question, and the others are counted."
+                Table.number(best / 2) + " transactions arrive each second, half of the peak throughput. Each has two"
+                        + " branches. A tenth involve the slow participant, and only the others are"
+                        + " measured."
                         + " The median of " + changes.size() + " changes of their p99 is " + Table.number(change)
                         + " %.",
                 table);
@@ -62,7 +64,8 @@ final class SlowParticipant {
 
     /** Measures the transactions that do not involve the one participant that responds in the given manner. */
     private static Measured others(BenchmarkFixture fixture, ResponseMode responseMode, double rate) {
-        List<Participant> others = fixture.participants(ALL, ResponseMode.PROMPT).subList(1, ALL);
+        List<Participant> others =
+                fixture.participants(ALL, ResponseMode.PROMPT).subList(1, ALL);
         Participant one = fixture.participants(1, responseMode).getFirst();
         Workload withIt = fixture.transactions(List.of(one, others.getFirst()), TERMS);
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpCalls implements AutoCloseable {
 
     private static final Timeout CONNECT = Timeout.ofSeconds(2);
-    private static final Timeout ANSWER = Timeout.ofSeconds(30);
+    private static final Timeout RESPONSE_TIMEOUT = Timeout.ofSeconds(30);
 
     private final PoolingHttpClientConnectionManager pool;
     private final CloseableHttpClient http;
@@ -43,14 +43,14 @@ public final class HttpCalls implements AutoCloseable {
                 .setPoolConcurrencyPolicy(PoolConcurrencyPolicy.LAX)
                 .setDefaultConnectionConfig(ConnectionConfig.custom()
                         .setConnectTimeout(CONNECT)
-                        .setSocketTimeout(ANSWER)
+                        .setSocketTimeout(RESPONSE_TIMEOUT)
                         .build())
                 .build();
         http = HttpClients.custom()
                 .setConnectionManager(pool)
                 .setDefaultRequestConfig(RequestConfig.custom()
-                        .setConnectionRequestTimeout(ANSWER)
-                        .setResponseTimeout(ANSWER)
+                        .setConnectionRequestTimeout(RESPONSE_TIMEOUT)
+                        .setResponseTimeout(RESPONSE_TIMEOUT)
                         .build())
                 .disableAutomaticRetries()
                 .disableAuthCaching()

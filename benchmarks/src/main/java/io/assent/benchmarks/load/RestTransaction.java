@@ -51,7 +51,8 @@ public final class RestTransaction implements Workload {
      * @param nodes the base URLs of the coordinators
      * @param participants at least one participant for each branch
      */
-    public RestTransaction(HttpCalls http, List<URI> nodes, List<Participant> participants, TransactionOptions options) {
+    public RestTransaction(
+            HttpCalls http, List<URI> nodes, List<Participant> participants, TransactionOptions options) {
         this.http = http;
         this.nodes = List.copyOf(nodes);
         this.retryTimeout = options.retryTimeout();
@@ -115,29 +116,29 @@ public final class RestTransaction implements Workload {
     }
 
     private Step once(String path, byte[] body) {
-        int asked = node.get();
+        int target = node.get();
         try {
-            HttpCalls.Response response = http.post(nodes.get(asked).resolve(path), body);
-            follow(asked, response);
+            HttpCalls.Response response = http.post(nodes.get(target).resolve(path), body);
+            follow(target, response);
             boolean good = response.status() == 200 || response.status() == 201;
             return new Step(response, good ? Attempt.COMMITTED : FailureLabels.of(response));
         } catch (IOException e) {
-            next(asked);
+            next(target);
             return new Step(null, FailureLabels.of(e));
         }
     }
 
-    private void follow(int asked, HttpCalls.Response response) {
+    private void follow(int target, HttpCalls.Response response) {
         String leader = response.leader();
         int index = leader == null ? -1 : nodes.indexOf(URI.create(leader));
-        if (index >= 0 && index != asked) {
-            node.compareAndSet(asked, index);
+        if (index >= 0 && index != target) {
+            node.compareAndSet(target, index);
         } else if (response.status() == 503) {
-            next(asked);
+            next(target);
         }
     }
 
-    private void next(int asked) {
-        node.compareAndSet(asked, (asked + 1) % nodes.size());
+    private void next(int target) {
+        node.compareAndSet(target, (target + 1) % nodes.size());
     }
 }

@@ -15,7 +15,7 @@ public final class Tally {
     private final Map<String, LongAdder> statuses = new ConcurrentHashMap<>();
     private final Histogram committed = new ConcurrentHistogram(DIGITS);
     private final Histogram lastSteps = new ConcurrentHistogram(DIGITS);
-    private final Histogram refused = new ConcurrentHistogram(DIGITS);
+    private final Histogram rejected = new ConcurrentHistogram(DIGITS);
 
     /**
      * Records an attempt.
@@ -28,7 +28,7 @@ public final class Tally {
             committed.recordValue(nanos);
             lastSteps.recordValue(attempt.lastStepNanos());
         } else if (attempt.isRejected()) {
-            refused.recordValue(nanos);
+            rejected.recordValue(nanos);
         }
     }
 
@@ -71,6 +71,6 @@ public final class Tally {
 
     /** Returns the latency of the rejected attempts. */
     public Latency rejectionLatency() {
-        return Latency.of(refused);
+        return Latency.of(rejected);
     }
 }

@@ -59,8 +59,8 @@ public class TwoPhaseCoordinatorBenchmark {
 
     private static CoordinatorRole transfer(TransactionId id, @Nullable GroupState log) {
         Step begun = TwoPhaseCoordinator.begin(Transfers.origin(id));
-        Step asked = begun.next().on(new CoordinatorEvent.CommitRequested(Transfers.BRANCHES), NOW);
-        return settle(asked, log);
+        Step requested = begun.next().on(new CoordinatorEvent.CommitRequested(Transfers.BRANCHES), NOW);
+        return settle(requested, log);
     }
 
     /** Replies to every message and applies every record until no work remains. */

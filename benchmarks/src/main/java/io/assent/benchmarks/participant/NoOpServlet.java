@@ -27,7 +27,7 @@ final class NoOpServlet extends HttpServlet {
 
     @Override
     protected void doGet(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        response(response, new Counts(requests.sum(), messages.sum()));
+        writeJson(response, new Counts(requests.sum(), messages.sum()));
     }
 
     @Override
@@ -49,7 +49,7 @@ final class NoOpServlet extends HttpServlet {
             Polling.pause(SLOWNESS);
         }
         boolean silent = isOf(ResponseMode.SILENT, request);
-        response(
+        writeJson(
                 response,
                 new ReplyBatch(all.stream()
                         .filter(message -> !silent || !"COMMIT".equals(message.type()))
@@ -61,7 +61,7 @@ final class NoOpServlet extends HttpServlet {
         return responseMode.path().equals(request.getServletPath());
     }
 
-    private static void response(HttpServletResponse response, Object body) throws IOException {
+    private static void writeJson(HttpServletResponse response, Object body) throws IOException {
         byte[] bytes = NoOpReplies.JSON.writeValueAsBytes(body);
         response.setContentType("application/json");
         response.setContentLength(bytes.length);

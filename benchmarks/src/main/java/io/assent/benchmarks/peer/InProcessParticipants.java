@@ -60,14 +60,14 @@ public final class InProcessParticipants implements AutoCloseable {
                 OutputStream output = socket.getOutputStream()) {
             socket.setTcpNoDelay(true);
             for (HttpRequest request = HttpRequest.read(input); request != null; request = HttpRequest.read(input)) {
-                output.write(response(request));
+                output.write(respondTo(request));
             }
         } catch (IOException e) {
             // The client disconnected, so no response is needed.
         }
     }
 
-    private byte[] response(HttpRequest request) {
+    private byte[] respondTo(HttpRequest request) {
         if (request.method().equals("POST")) {
             NoOpReplies.BatchResponse batchResponse = NoOpReplies.to(request.body());
             messages.add(batchResponse.messages());

@@ -18,7 +18,7 @@ import java.util.List;
 public final class SdkTransaction implements Workload {
 
     private static final Duration CONNECT = Duration.ofSeconds(2);
-    private static final Duration ANSWER = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final DistributedTransactionTemplate template;
@@ -32,8 +32,8 @@ public final class SdkTransaction implements Workload {
      * @param participants the participants with a branch in each transaction
      */
     public SdkTransaction(List<URI> coordinators, List<Participant> participants) {
-        RestCoordinatorClient client = new RestCoordinatorClient(coordinators, null, CONNECT, ANSWER);
-        client.cluster(Deadline.in(ANSWER)); // What a service does when it starts.
+        RestCoordinatorClient client = new RestCoordinatorClient(coordinators, null, CONNECT, RESPONSE_TIMEOUT);
+        client.cluster(Deadline.in(RESPONSE_TIMEOUT)); // A service does this at startup.
         template = new DistributedTransactionTemplate(
                 new DistributedTransactions(client, LocalBranches.NONE, TIMEOUT, "benchmarks"));
         host = participants.getFirst().endpoint().resolve("/").toString();
@@ -47,7 +47,7 @@ public final class SdkTransaction implements Workload {
         try {
             String transaction = template.execute(context -> {
                 String id = context.id().toString();
-                context.batchResponse(host, members);
+                context.answered(host, members);
                 return id;
             });
             return new Attempt(Attempt.COMMITTED, transaction, 0);

@@ -25,7 +25,7 @@ public final class Java {
     public static List<String> jar(List<String> options, Path jar, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(Jvm.tool("java")));
         command.addAll(options);
-        Path unpacked = jar.resolveSibling("options"); // Where deploy/unpack has made the jar.
+        Path unpacked = jar.resolveSibling("options"); // Exists if deploy/unpack created the jar.
         if (Files.exists(unpacked)) {
             command.add(1, "@" + unpacked);
         }

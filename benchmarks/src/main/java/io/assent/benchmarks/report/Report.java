@@ -132,7 +132,8 @@ public final class Report {
         int begin = document.indexOf(marks.begin());
         int end = document.indexOf(marks.end());
         if (begin < 0 || end < begin) {
-            throw new IllegalArgumentException("The document must contain the markers" + marks.begin() + " and " + marks.end());
+            throw new IllegalArgumentException(
+                    "The document must contain the markers" + marks.begin() + " and " + marks.end());
         }
         return document.substring(0, begin + marks.begin().length()) + "\n" + figures + "\n" + document.substring(end);
     }

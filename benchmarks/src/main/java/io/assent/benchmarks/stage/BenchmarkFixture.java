@@ -7,9 +7,9 @@ import io.assent.benchmarks.load.ProtocolVariant;
 import io.assent.benchmarks.load.RestTransaction;
 import io.assent.benchmarks.load.RestTransaction.TransactionOptions;
 import io.assent.benchmarks.load.Workload;
-import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.participant.Participants;
 import io.assent.benchmarks.participant.Participants.Participant;
+import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
@@ -123,7 +123,8 @@ public final class BenchmarkFixture implements AutoCloseable {
     /** Returns a workload that uses the given protocol and waits for both participants. */
     Workload transactions(ProtocolVariant variant) {
         ResponseMode responseMode = variant.votesDirectly() ? ResponseMode.DIRECT : ResponseMode.PROMPT;
-        return transactions(participants(settings.endpoints(), responseMode), new TransactionOptions(variant, 2, Duration.ZERO));
+        return transactions(
+                participants(settings.endpoints(), responseMode), new TransactionOptions(variant, 2, Duration.ZERO));
     }
 
     /** Returns a workload whose transactions use adjacent participants in the list. */

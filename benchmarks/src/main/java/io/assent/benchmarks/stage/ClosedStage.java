@@ -51,7 +51,7 @@ public final class ClosedStage implements Stage {
                 "tx/s",
                 "p50 / p99 / p99.9 ms",
                 "core-us/tx",
-                "of it the leader",
+                "leader only",
                 "participants / generator core-us/tx",
                 "entries/tx",
                 "records/entry",
@@ -60,11 +60,12 @@ public final class ClosedStage implements Stage {
         rounds.forEach((callers, all) -> row(table, callers, all, report));
         report.section(
                 "Closed loop (N1)",
-                "One transaction: begin, commit with two branches, answered when both have acknowledged. Generator and"
+                "One transaction: begin, commit with two branches, response after both have acknowledged. Generator and"
                         + " participants have one core, the coordinators all cores; core-us are of the coordinators"
                         + " together unless said otherwise. Of "
                         + fixture.settings().rounds()
-                        + " rounds the one in the middle by core-us, in brackets the least and the most.",
+                        + " rounds, the median by core-us is shown, with the minimum and maximum in"
+                        + " parentheses.",
                 table);
     }
 

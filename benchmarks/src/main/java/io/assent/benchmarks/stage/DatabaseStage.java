@@ -61,7 +61,7 @@ public final class DatabaseStage {
                 Optional<String> unavailableReason = BankDatabase.unavailableReason(engine, place);
                 if (unavailableReason.isPresent()) {
                     report.progress(unavailableReason.get());
-                    remarks.add("Left out: " + unavailableReason.get());
+                    remarks.add("Skipped: " + unavailableReason.get());
                 } else {
                     remarks.add(measure(engine, coordinators, place, table, report));
                 }
@@ -88,7 +88,8 @@ public final class DatabaseStage {
                 + " process, without HTTP, Spring or JPA. Core-us are of all processes but the generator, the databases'"
                 + " included. H2 works inside the services, and Narayana has two databases of its own there. Medians of "
                 + settings.rounds()
-                + " rounds, in which the ways take turns, in brackets the least and the most; \"Assent costs\" is its"
+                + " rounds that alternate the approaches, with the minimum and maximum in"
+                + " parentheses; \"Assent costs\" is its"
                 + " core-us over those of the row.";
     }
 
@@ -119,7 +120,8 @@ public final class DatabaseStage {
         }
     }
 
-    private static void row(Table table, Engine engine, Approach approach, List<TransferSlice> slices, List<TransferSlice> ours) {
+    private static void row(
+            Table table, Engine engine, Approach approach, List<TransferSlice> slices, List<TransferSlice> ours) {
         DoubleSummaryStatistics spread =
                 slices.stream().mapToDouble(TransferSlice::cost).summaryStatistics();
         table.row(

@@ -21,7 +21,7 @@ public final class FinishedMemory {
         // Unrelated memory may be freed during one measurement. The median excludes that outlier.
         double each = KillStage.median(
                 Stream.generate(FinishedMemory::bytesForEach).limit(ROUNDS).toList());
-        report.target("N8", "memory for a finished one", Limit.atMost(4, " bytes"), each);
+        report.target("N8", "memory for a finished transaction", Limit.atMost(4, " bytes"), each);
         return each;
     }
 

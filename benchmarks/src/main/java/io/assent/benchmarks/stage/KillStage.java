@@ -50,9 +50,9 @@ public final class KillStage implements Stage {
                 "seconds without a finished commit",
                 gaps.stream().map(KillStage::seconds).collect(Collectors.joining(", ")));
         table.row("**median / max, s**", seconds(median(gaps)) + " / " + seconds(Collections.max(gaps)));
-        table.row("transactions told committed", watch.committed.size());
+        table.row("transactions reported as committed", watch.committed.size());
         table.row("**of these lost or reversed**", lost);
-        table.row("transactions told aborted", watch.aborted.size());
+        table.row("transactions reported as aborted", watch.aborted.size());
         table.row("**of these reversed**", reversed);
         table.row("ended otherwise", watch.tally.failures());
         report.section("Loss of the leader (N7)", table);

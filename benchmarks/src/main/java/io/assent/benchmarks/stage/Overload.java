@@ -16,7 +16,7 @@ import java.time.Duration;
 public final class Overload {
 
     private static final Limit GOODPUT = Limit.atLeast(80, " % of the best");
-    private static final Limit REFUSAL = Limit.atMost(100, " ms");
+    private static final Limit REJECTION = Limit.atMost(100, " ms");
     private static final Limit RECOVERY = Limit.atMost(5, " s");
     private static final Duration LIMIT = Duration.ofMillis(500);
 
@@ -39,7 +39,7 @@ public final class Overload {
         report.target("N10", "goodput at 200 %", GOODPUT, 100 * twice.goodput() / best);
         // Without rejections every caller waits, which also misses the target.
         double rejection = rejections.max() > 0 ? rejections.p99() : Double.NaN;
-        report.target("N10", "p99 of refusals at 200 %", REFUSAL, rejection);
+        report.target("N10", "p99 of rejections at 200 %", REJECTION, rejection);
         report.target("N10", "time to recover", RECOVERY, after.secondsUntilRecovered());
         Table table = new Table("overload", "");
         table.row("offered/s", 2 * best);
@@ -49,8 +49,8 @@ public final class Overload {
                 "p50 / p99 / p99.9 of the committed, ms",
                 ClosedStage.latency(twice.window().tally().latency()));
         table.row(
-                "p50 / p99 / p99.9 of refusals (429, 503), ms",
-                rejections.max() > 0 ? ClosedStage.latency(rejections) : "nobody was refused");
+                "p50 / p99 / p99.9 of rejections (429, 503), ms",
+                rejections.max() > 0 ? ClosedStage.latency(rejections) : "no rejections");
         table.row("not committed", ClosedStage.errors(twice.window()));
         table.row(
                 "at 50 % afterwards: the last that failed or took over 500 ms began after",
@@ -62,7 +62,8 @@ public final class Overload {
     /** Measures overload through the SDK, which queues callers in the service instead of rejecting them. */
     public static void measureBySdk(BenchmarkFixture fixture, Report report) {
         Settings settings = fixture.settings();
-        Workload transactions = new SdkTransaction(fixture.cluster().urls(), fixture.participants(2, ResponseMode.PROMPT));
+        Workload transactions =
+                new SdkTransaction(fixture.cluster().urls(), fixture.participants(2, ResponseMode.PROMPT));
         report.progress("warm-up of the SDK");
         try (ClosedLoop loop = new ClosedLoop(transactions, PeerStage.MANY, ClosedLoop.Observer.NONE)) {
             loop.runFor(settings.warmUp());

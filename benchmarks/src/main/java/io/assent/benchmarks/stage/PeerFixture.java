@@ -62,7 +62,9 @@ final class PeerFixture implements AutoCloseable {
                 .toList();
         workloads = Map.of(
                 Approach.SDK, new SdkTransaction(ours.urls(), two),
-                Approach.REST, new RestTransaction(http, ours.urls(), two, RestTransaction.TransactionOptions.twoPhase(Duration.ZERO)),
+                Approach.REST,
+                        new RestTransaction(
+                                http, ours.urls(), two, RestTransaction.TransactionOptions.twoPhase(Duration.ZERO)),
                 Approach.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
     }
 
@@ -84,7 +86,8 @@ final class PeerFixture implements AutoCloseable {
 
     /** Starts the callers and measures one window. */
     Measured window(PeerFigures.Cell cell, Duration ramp, Duration time) {
-        return ClosedLoop.run(workload(cell.approach()), cell.callers(), ramp, time, beginning -> figures(cell.approach()));
+        return ClosedLoop.run(
+                workload(cell.approach()), cell.callers(), ramp, time, beginning -> figures(cell.approach()));
     }
 
     private Workload workload(Approach approach) {

@@ -60,7 +60,9 @@ public final class PeerStage {
             PeerFigures figures = new PeerFigures();
             report.progress("the first load of the cluster");
             figures.first(fixture.windows(
-                    new Cell(Approach.SDK, MANY), FIRST_WINDOWS, settings.warmUp().multipliedBy(2)));
+                    new Cell(Approach.SDK, MANY),
+                    FIRST_WINDOWS,
+                    settings.warmUp().multipliedBy(2)));
             for (Approach approach : WARM_UP) {
                 report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + approach.title());
                 fixture.warmUp(approach, FEW, settings.warmUp());
@@ -79,13 +81,12 @@ public final class PeerStage {
     }
 
     private String explanation(String journal) {
-        return "One transaction: begin, two participants that prepare and commit and do nothing, the answer. Participants"
+        return "One transaction: begin, two participants that prepare and commit without doing any work, and the response. Participants"
                 + " and callers are in one process. Coordinators of Assent: " + settings.nodes()
                 + ", each with its log on the disk. Of Narayana: one, with its log in the Artemis journal"
                 + " (" + journal + "). Warmed by " + 2 * settings.warmUp().toSeconds()
-                + " s of load, Assent, which is asked in two ways, by half as much again. Medians of "
+                + " s of load; Assent, which is measured with two clients, for 50% longer. Medians of "
                 + settings.rounds()
-                + " rounds, in which all take turns, in brackets the least and"
-                + " the most.";
+                + " alternating rounds, with the minimum and maximum in parentheses.";
     }
 }

@@ -40,7 +40,7 @@ public final class ProtocolStage implements Stage {
                 "tx/s",
                 "p50 / p99 / p99.9 ms",
                 "core-us/tx",
-                "of it the leader",
+                "leader only",
                 "entries/tx",
                 "messages/tx",
                 "messages/request",
@@ -48,19 +48,19 @@ public final class ProtocolStage implements Stage {
         rounds.forEach((variant, all) -> row(table, variant, all));
         report.section(
                 "Protocols side by side",
-                CALLERS + " callers in a closed loop; one transaction: begin, commit with two branches, answered when"
-                        + " both have acknowledged. Core-us are of the coordinators together; messages are those that"
+                CALLERS
+                        + " callers in a closed loop; one transaction: begin, commit with two branches, response after both have acknowledged. Core-us are of the coordinators together; messages are those that"
                         + " the participants received. Of "
                         + fixture.settings().rounds()
-                        + " rounds, in each of which the protocols take turns, the one in the middle by core-us, in"
-                        + " brackets the least and the most.",
+                        + " rounds that alternate the protocols, the median by core-us is shown, with the"
+                        + " minimum and maximum in parentheses.",
                 table);
         skipped.forEach(report::paragraph);
     }
 
     /** Returns the report text for a skipped protocol. */
     static String skipped(ProtocolVariant variant, String rejection) {
-        return "Left out: " + variant.title() + ", because the coordinators refuse to begin a transaction of "
+        return "Skipped: " + variant.title() + ", because the coordinators reject transactions that use "
                 + variant.protocol() + " (" + rejection + ").";
     }
 

@@ -56,7 +56,7 @@ public final class RateStage implements Stage {
         report.section(
                 "Fixed rates of arrival (N4)",
                 "The best throughput of a closed loop in this arrangement was " + Table.number(best)
-                        + " tx/s. Latency counts from when a transaction should have begun.",
+                        + " tx/s. Latency is measured from each transaction's scheduled start.",
                 table);
     }
 }

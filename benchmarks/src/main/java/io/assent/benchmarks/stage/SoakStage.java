@@ -65,10 +65,10 @@ public final class SoakStage implements Stage {
 
     private static String leadership(String before, String after) {
         return before.equals(after)
-                ? before + " led at the begin and at the end."
+                ? before + " was the leader at the start and at the end."
                 : "The leader was " + before + ", and " + after
-                        + " in the end: a process had to wait too long for a core"
-                        + " or for its collection, and the others elected.";
+                        + " at the end. A CPU shortage or a garbage collection pause can trigger an"
+                        + " election.";
     }
 
     private static void addToReport(

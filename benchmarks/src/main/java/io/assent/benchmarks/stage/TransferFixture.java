@@ -94,7 +94,8 @@ final class TransferFixture implements AutoCloseable {
     /** Returns the ways for which processes are running. */
     List<Approach> approaches() {
         return Stream.of(Approach.values())
-                .filter(approach -> (approach != Approach.JTA || jta != null) && (approach != Approach.BASELINE || baseline != null))
+                .filter(approach -> (approach != Approach.JTA || jta != null)
+                        && (approach != Approach.BASELINE || baseline != null))
                 .toList();
     }
 

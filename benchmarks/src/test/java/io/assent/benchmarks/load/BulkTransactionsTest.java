@@ -41,7 +41,7 @@ class BulkTransactionsTest {
         coordinator.stop(0);
     }
 
-    /** Begins all, and commits all but the first one ever asked for, which it refuses. */
+    /** Accepts every begin request, and every commit request except the first. */
     private void respond(HttpExchange exchange) throws IOException {
         JsonNode requests = JsonMapper.shared()
                 .readTree(exchange.getRequestBody().readAllBytes())

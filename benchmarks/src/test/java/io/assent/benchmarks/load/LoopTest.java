@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** The loops count every attempt once; how long anything takes is not asserted. */
+/** Verifies that the loops count every attempt once. Durations are not asserted. */
 class LoopTest {
 
     private static final Attempt GOOD = new Attempt(Attempt.COMMITTED, null, 1);
@@ -61,7 +61,7 @@ class LoopTest {
             all.countDown();
             await(all);
             inside.decrementAndGet();
-            // As a request does, it waits: callers that never do would keep every core, and who waits would starve.
+            // Block briefly, like a real request. Callers that never block would starve the other threads.
             LockSupport.parkNanos(1);
             return GOOD;
         };

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What other programs print is read as it is meant. */
+/** Tests the parsers for the output of other programs. */
 class ReadingTest {
 
     @Test

@@ -44,7 +44,7 @@ class AccountController {
             BigDecimal balance) {}
 
     /** Body of the requests that move money. */
-    record AmountRequest(
+    record Movement(
             @NotNull @DecimalMin("0.01") @Digits(integer = 13, fraction = 2)
             BigDecimal amount) {}
 
@@ -70,7 +70,7 @@ class AccountController {
     AccountView debit(
             @PathVariable @Pattern(regexp = ACCOUNT_ID_PATTERN) String id,
             @RequestHeader(name = CALL_ID, required = false) @Pattern(regexp = CALL_ID_PATTERN) @Nullable String call,
-            @Valid @RequestBody AmountRequest request) {
+            @Valid @RequestBody Movement request) {
         return accounts.move(id, request.amount().negate(), callIdOrRandom(call));
     }
 
@@ -78,7 +78,7 @@ class AccountController {
     AccountView credit(
             @PathVariable @Pattern(regexp = ACCOUNT_ID_PATTERN) String id,
             @RequestHeader(name = CALL_ID, required = false) @Pattern(regexp = CALL_ID_PATTERN) @Nullable String call,
-            @Valid @RequestBody AmountRequest request) {
+            @Valid @RequestBody Movement request) {
         return accounts.move(id, request.amount(), callIdOrRandom(call));
     }
 

@@ -107,7 +107,9 @@ class TransferAdvice {
                 HttpStatus.SERVICE_UNAVAILABLE,
                 "coordinator-unavailable",
                 unavailable.getMessage()
-                        + (hasKey ? "; retry with the same Idempotency-Key" : "; nothing was moved, so a retry is safe"),
+                        + (hasKey
+                                ? "; retry with the same Idempotency-Key"
+                                : "; nothing was moved, so a retry is safe"),
                 null);
         if (!hasKey) {
             problem.setProperty(OUTCOME, Outcome.ABORTED);

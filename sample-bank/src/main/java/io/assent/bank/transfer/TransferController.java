@@ -46,8 +46,8 @@ class TransferController {
             throw badRequest(field + " must be the base URL of a bank, for example http://127.0.0.1:8091");
         }
         if (!properties.allowedHosts().contains(bank.getHost().toLowerCase(Locale.ROOT))) {
-            throw badRequest(field + ": the host " + bank.getHost()
-                    + " is not allowed. Add it to bank.transfer.allowed-hosts.");
+            throw badRequest(
+                    field + ": the host " + bank.getHost() + " is not allowed. Add it to bank.transfer.allowed-hosts.");
         }
     }
 

@@ -39,7 +39,7 @@ class TransferAdviceTest {
     @Test
     void anOutcomeThatNobodyToldIsNotNamed() {
         OutcomeUnknownException unknown =
-                new OutcomeUnknownException(ID, List.of(), "the last word was: 503, no leader is reachable", null);
+                new OutcomeUnknownException(ID, List.of(), "last response: 503, no leader is reachable", null);
 
         ProblemDetail problem = advice.unknown(unknown);
 
