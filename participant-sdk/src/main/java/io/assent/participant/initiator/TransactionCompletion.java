@@ -6,6 +6,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
+import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
@@ -167,10 +168,7 @@ final class TransactionCompletion {
             local.rollBack(context);
             throw AbortExplanation.explain(e, context, coordinators);
         } catch (CoordinatorRefusedException e) {
-            // An earlier attempt may have succeeded although its response was lost. Only the outcome shows whether it
-            // did.
-            Outcome outcome =
-                    coordinators.abort(transaction, "the commit request was rejected", context.commitMembers(), until);
+            Outcome outcome = abortAfterRejection(transaction, until);
             if (outcome == Outcome.ABORTED) {
                 status = TransactionSynchronization.STATUS_ROLLED_BACK;
                 local.rollBack(context);
@@ -180,6 +178,19 @@ final class TransactionCompletion {
                 throw committedByAnotherClient(transaction, e.problem().current());
             }
             status = TransactionSynchronization.STATUS_COMMITTED;
+        }
+    }
+
+    /** An earlier commit request may have succeeded although its response was lost. The abort request reveals that. */
+    private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {
+        try {
+            return coordinators.abort(transaction, "the commit request was rejected", context.commitMembers(), until);
+        } catch (CoordinatorRefusedException e) {
+            throw new OutcomeUnknownException(
+                    transaction,
+                    coordinators.coordinators(),
+                    "a coordinator rejected both the commit and the abort request (" + e.getMessage() + ")",
+                    e);
         }
     }
 

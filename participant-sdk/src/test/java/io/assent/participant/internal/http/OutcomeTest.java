@@ -398,6 +398,17 @@ class OutcomeTest extends InitiatorFixture {
         }
 
         @Test
+        void outcomeIsUnknownIfCommitAndAbortAreBothRejected() {
+            coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
+            coordinator.onAbort(problem(ProblemType.UNAUTHENTICATED));
+            bankA.answersWithBranches(A + ";calls=1");
+
+            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
+                    .isInstanceOf(OutcomeUnknownException.class)
+                    .hasCauseInstanceOf(CoordinatorRefusedException.class);
+        }
+
+        @Test
         void refusedRepetitionOfACommitThatWasObeyedIsACommit() {
             coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
             coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
