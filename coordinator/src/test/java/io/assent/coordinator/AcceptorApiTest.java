@@ -194,6 +194,11 @@ class AcceptorApiTest {
                 .expect(ProblemType.INVALID_REQUEST);
         assertThat(votes(vote(id, "c")).expect(ProblemType.INVALID_REQUEST).fields())
                 .containsExactly("votes[0].branch");
+        assertThat(votes("null").expect(ProblemType.INVALID_REQUEST).fields()).containsExactly("votes[0].transaction");
+        assertThat(votes(vote(id, "a").replace("[", "[null,"))
+                        .expect(ProblemType.INVALID_REQUEST)
+                        .fields())
+                .containsExactly("votes[0].participants");
         assertThat(votes(vote(id, "a").replace("'b'", "'a'"))
                         .expect(ProblemType.INVALID_REQUEST)
                         .fields())

@@ -11,4 +11,10 @@ import org.jspecify.annotations.Nullable;
  *     or null
  */
 public record MessageBatch(
-        @Nullable List<MessageForm> messages, @Nullable List<String> horizons) {}
+        @Nullable List<MessageForm> messages, @Nullable List<String> horizons) {
+
+    /** Skips {@code null} messages. */
+    public MessageBatch {
+        messages = JsonArrays.withoutNulls(messages);
+    }
+}

@@ -24,6 +24,12 @@ public record MessageForm(
         @Nullable String from,
         @Nullable List<AcceptorAddress> acceptors) {
 
+    /** Skips {@code null} entries in the lists. */
+    public MessageForm {
+        participants = JsonArrays.withoutNulls(participants);
+        acceptors = JsonArrays.withoutNulls(acceptors);
+    }
+
     /**
      * Creates the JSON representation of a message that is about to be sent.
      *
