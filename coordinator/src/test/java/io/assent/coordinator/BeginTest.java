@@ -133,8 +133,14 @@ class BeginTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "{'protocol':'two_phase'}|protocol",
-                "{'timeout':'30s'}|timeout",
+                "{'protocol':'two phase'}|protocol",
+                "{'timeout':'99ms'}|timeout",
+                "{'timeout':'2d'}|timeout",
+                "{'timeout':''}|timeout",
+                "{'timeout':'1w'}|timeout",
+                "{'timeout':'99999999999999999d'}|timeout",
+                "{'labels':{'a':[]}}|labels.a",
+                "{'labels':{'a':{}}}|labels.a",
                 "{'timeout':'PT0.099S'}|timeout",
                 "{'timeout':'PT24H0.001S'}|timeout",
                 "{'timeout':'-PT1S'}|timeout",

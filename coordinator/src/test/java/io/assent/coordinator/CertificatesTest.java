@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.coordinator.routing.OwnUrl;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
@@ -155,5 +157,10 @@ class CertificatesTest {
         assertThat(get(participants, "stranger", "Authorization", "Bearer " + SECRET)
                         .statusCode())
                 .isEqualTo(403);
+    }
+
+    @Test
+    void theUrlForTheStartupLogUsesHttps(@Autowired OwnUrl ownUrl) {
+        assertThat(ownUrl.listeningUrl()).isEqualTo("https://127.0.0.1:" + cluster.getPort());
     }
 }

@@ -49,7 +49,7 @@ class CommonRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"{'name':5}", "{'name':true}", "{'labels':[]}", "{'labels':{'a':1}}", "[]", "5"})
+    @ValueSource(strings = {"{'name':5}", "{'name':true}", "{'labels':[]}", "{'labels':{'a':[1]}}", "[]", "5"})
     void refusesAFieldOfAnotherType(String body) {
         api.post("/v1/transactions", body).expect(ProblemType.INVALID_REQUEST);
     }

@@ -152,7 +152,7 @@ class DecisionTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "{'await':'completion'}|await",
+                "{'await':'complete'}|await",
                 "{'wait':'10'}|wait",
                 "{'wait':'-PT1S'}|wait",
                 "{'wait':'PT60.001S'}|wait",
@@ -161,7 +161,7 @@ class DecisionTest {
                 "{'branches':[{'participant':'a'},{'participant':'a'}]}|branches[1].participant",
                 "{'branches':[{'participant':'a','endpoint':'x'}]}|branches[0].endpoint",
                 "{'branches':[{'participant':'a','calls':-1}]}|branches[0].calls",
-                "{'branches':[{'participant':'a','vote':'yes'}]}|branches[0].vote"
+                "{'branches':[{'participant':'a','vote':'maybe'}]}|branches[0].vote"
             })
     void refusesAWrongField(String body, String field) {
         assertThat(commit(body).expect(ProblemType.INVALID_REQUEST).fields()).containsExactly(field);

@@ -197,6 +197,7 @@ class EnlistTest {
                 "'token':'\u00e4'|token",
                 "'calls':-1|calls",
                 "'vote':'NO'|vote",
+                "'vote':'no'|vote",
                 "'vote':'MAYBE'|vote"
             })
     void refusesAWrongField(String replacement, String field) {

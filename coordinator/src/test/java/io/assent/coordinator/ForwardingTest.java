@@ -355,4 +355,15 @@ class ForwardingTest {
         api.get("/v3/api-docs").expect(200);
         send("/actuator/health/cluster", "GET").expect(200);
     }
+
+    @Test
+    void anIncompleteHistorySearchNamesBothPossibleCauses() {
+        String none = "{\"more\":false,\"transactions\":[]}";
+        OTHER.stubFor(get(urlPathEqualTo("/v1/transactions"))
+                .willReturn(okJson("{\"leads\":[0],\"found\":" + none + ",\"copied\":" + none
+                        + ",\"past\":{\"more\":false,\"transactions\":[],\"cutOff\":true}}")));
+
+        assertThat(send("/v1/transactions", "GET").expect(200).text("/missing/0/reason"))
+                .contains("timed out", "Narrow the search", "could not be read", "check the history file");
+    }
 }

@@ -95,6 +95,7 @@ class RouteAccessTest {
             Map.entry("GET /actuator/health", OPEN),
             Map.entry("GET /actuator/health/**", "OPERATOR VIEWER"),
             Map.entry("GET /actuator/prometheus", "OPERATOR VIEWER"),
+            Map.entry("GET /", OPEN),
             Map.entry("GET /console", OPEN),
             Map.entry("GET /console/", OPEN),
             Map.entry("GET /console/**", OPEN),

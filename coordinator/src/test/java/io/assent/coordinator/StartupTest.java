@@ -37,9 +37,17 @@ class StartupTest {
     }
 
     @Test
-    void listensOnLoopbackUnlessToldOtherwise() {
-        try (ConfigurableApplicationContext context = start()) {
+    void listensOnLoopbackByDefaultAndLogsItsUrls(CapturedOutput output) {
+        try (ConfigurableApplicationContext context = start(SECRET, "--server.servlet.context-path=/assent")) {
             assertThat(context.getEnvironment().getProperty("server.address")).isEqualTo("127.0.0.1");
+
+            Api api = new Api(context.getEnvironment().getRequiredProperty("local.server.port", Integer.class));
+            assertThat(output.getOut())
+                    .contains(
+                            "Console: " + api.url() + "/assent/console/",
+                            "API documentation: " + api.url() + "/assent/swagger-ui.html");
+            assertThat(api.get("/assent/").expect(302).header("Location")).contains("console/");
+            api.get("/assent/console/").expect(200);
         }
     }
 

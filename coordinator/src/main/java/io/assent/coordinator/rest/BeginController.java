@@ -87,7 +87,7 @@ final class BeginController {
                 timeout.toMillis(),
                 new Transaction.Description(body.name(), body.initiator(), Collections.unmodifiableMap(labels)),
                 key == null ? null : caller.own(key),
-                key == null ? null : digest(body, labels));
+                key == null ? null : digest(body, protocol, timeout, labels));
     }
 
     private SortedMap<String, String> labels(@Nullable Map<String, @Nullable String> given, FieldErrors errors) {
@@ -124,11 +124,16 @@ final class BeginController {
         return keys.getFirst();
     }
 
-    /** Hashes the request fields as sent. Each is prefixed with its length, so that the encoding is unambiguous. */
-    private static String digest(BeginRequest body, SortedMap<String, String> labels) {
+    /**
+     * Hashes the request fields in their canonical spelling, so that a retry can spell them differently. Each field is
+     * prefixed with its length, so that the encoding is unambiguous. An omitted field is not replaced by its default,
+     * because defaults can differ between nodes.
+     */
+    private static String digest(
+            BeginRequest body, @Nullable Protocol protocol, Duration timeout, SortedMap<String, String> labels) {
         StringBuilder text = new StringBuilder();
-        append(text, body.protocol());
-        append(text, body.timeout());
+        append(text, protocol == null ? null : protocol.name());
+        append(text, body.timeout() == null ? null : timeout.toString());
         append(text, body.name());
         append(text, body.initiator());
         labels.forEach((name, value) -> {

@@ -55,11 +55,9 @@ final class BranchReader {
             throw RefusedRequestException.ofField("participant", "is missing because the request has no body");
         }
         FieldErrors errors = new FieldErrors();
+        boolean votesNo = InputFormats.matches(body.vote(), Vote.NO);
         errors.require(body.endpoint() != null, "endpoint", "is missing");
-        errors.require(
-                !Vote.NO.name().equals(body.vote()),
-                "vote",
-                "must not be NO; abort the transaction instead of enlisting the branch");
+        errors.require(!votesNo, "vote", "must not be NO; abort the transaction instead of enlisting the branch");
         CommitBranch branch = new CommitBranch(
                 body.participant(),
                 body.endpoint(),
@@ -68,7 +66,7 @@ final class BranchReader {
                 body.onePhase(),
                 body.token(),
                 body.calls(),
-                Vote.NO.name().equals(body.vote()) ? null : body.vote());
+                votesNo ? null : body.vote());
         CommitMember named = read(branch, "", new Vote[] {Vote.YES, Vote.READ_ONLY}, errors);
         errors.throwIfAny();
         return Objects.requireNonNull(named.toMember());

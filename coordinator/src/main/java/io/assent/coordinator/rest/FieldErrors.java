@@ -4,11 +4,11 @@ import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView.FieldError;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -68,24 +68,21 @@ public final class FieldErrors {
     }
 
     /**
-     * Parses an ISO-8601 duration, and records an error if it is malformed.
+     * Parses a duration such as {@code 30s} or {@code PT30S}, and records an error if it is malformed.
      *
      * @return the duration, or {@code fallback} if the text is {@code null} or malformed
      */
-    Duration duration(@Nullable String text, Duration fallback, String field) {
+    public Duration duration(@Nullable String text, Duration fallback, String field) {
         if (text == null) {
             return fallback;
         }
-        try {
-            return Duration.parse(text);
-        } catch (DateTimeException e) {
-            add(field, "must be a duration with a unit, for example 30s, 500ms or PT30S");
-            return fallback;
-        }
+        Optional<Duration> duration = InputFormats.parseDuration(text);
+        require(duration.isPresent(), field, "must be a duration with a unit, for example 30s, 500ms or PT30S");
+        return duration.orElse(fallback);
     }
 
     /**
-     * Parses the name of an enum constant, and records an error if it is not one of the allowed constants.
+     * Parses an enum value in any accepted spelling, and records an error if it is not one of the allowed constants.
      *
      * @return the constant, or {@code null} if the text is {@code null} or not allowed
      */
@@ -93,13 +90,11 @@ public final class FieldErrors {
         if (text == null) {
             return null;
         }
-        for (E constant : allowed) {
-            if (constant.name().equals(text)) {
-                return constant;
-            }
+        Optional<E> constant = InputFormats.parseConstant(text, allowed);
+        if (constant.isEmpty()) {
+            add(field, Arrays.stream(allowed).map(Enum::name).collect(Collectors.joining(", ", "must be one of ", "")));
         }
-        add(field, Arrays.stream(allowed).map(Enum::name).collect(Collectors.joining(", ", "must be one of ", "")));
-        return null;
+        return constant.orElse(null);
     }
 
     /** Adds all errors of another instance. */

@@ -38,10 +38,7 @@ record ReadTerms(Level level, long minIndex) {
         FieldErrors errors = new FieldErrors();
         Level level = Level.LINEARIZABLE;
         if (consistency != null) {
-            level = Arrays.stream(Level.values())
-                    .filter(candidate -> candidate.wireName().equals(consistency))
-                    .findFirst()
-                    .orElse(null);
+            level = InputFormats.parseConstant(consistency, Level.values()).orElse(null);
         }
         if (level == null) {
             String names = Arrays.stream(Level.values()).map(Level::wireName).collect(Collectors.joining(", "));

@@ -3,20 +3,26 @@ package io.assent.coordinator.rest;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.BatchAnswer;
+import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.message.VotesAnswerForm;
+import java.util.Map;
 import org.springframework.boot.http.converter.autoconfigure.ServerHttpMessageConvertersCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.converter.json.JacksonJsonHttpMessageConverter;
+import tools.jackson.core.JsonParser;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.cfg.CoercionAction;
 import tools.jackson.databind.cfg.CoercionInputShape;
 import tools.jackson.databind.json.JsonMapper;
@@ -35,6 +41,22 @@ class RestJson {
     @JsonInclude(JsonInclude.Include.NON_NULL)
     private interface AbsentWhenNull {}
 
+    /** A mix-in that accepts numbers and booleans as label values. */
+    private interface ScalarLabels {
+        @JsonDeserialize(contentUsing = LabelValueDeserializer.class)
+        Map<String, String> labels();
+    }
+
+    /** Reads a number or boolean as its literal text, so that {@code 1.50} does not become {@code "1.5"}. */
+    static final class LabelValueDeserializer extends ValueDeserializer<String> {
+        @Override
+        public String deserialize(JsonParser parser, DeserializationContext context) {
+            return parser.currentToken().isScalarValue()
+                    ? parser.getString()
+                    : (String) context.handleUnexpectedToken(String.class, parser);
+        }
+    }
+
     /** The strict mapper. It is not a bean, so that it is not injected anywhere else. */
     static final JsonMapper STRICT = strictMapper();
 
@@ -52,6 +74,7 @@ class RestJson {
                         config -> config.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
+                .addMixIn(BeginRequest.class, ScalarLabels.class)
                 .addMixIn(ProblemView.class, AbsentWhenNull.class)
                 .addMixIn(ReasonView.class, AbsentWhenNull.class)
                 .addMixIn(HeuristicView.class, AbsentWhenNull.class)

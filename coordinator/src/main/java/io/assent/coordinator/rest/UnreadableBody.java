@@ -4,6 +4,7 @@ import io.assent.coordinator.routing.Problem;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView.FieldError;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.exc.StreamReadException;
@@ -12,6 +13,9 @@ import tools.jackson.databind.exc.UnrecognizedPropertyException;
 
 /** Describes why a request body could not be parsed, in terms of the API's fields rather than the parser's types. */
 final class UnreadableBody {
+
+    private static final Pattern DURATION_FIELD =
+            Pattern.compile("(requests\\[\\d+]\\.(begin|commit)\\.)?(timeout|wait)");
 
     private UnreadableBody() {}
 
@@ -39,7 +43,7 @@ final class UnreadableBody {
     private static String expected(MismatchedInputException mismatch) {
         Class<?> type = mismatch.getTargetType();
         if (type == String.class) {
-            return "a string";
+            return DURATION_FIELD.matcher(path(mismatch)).matches() ? "a string, for example \"30s\"" : "a string";
         }
         if (type == Integer.class || type == Long.class) {
             return "an integer";

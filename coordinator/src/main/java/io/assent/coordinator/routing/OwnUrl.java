@@ -1,6 +1,8 @@
 package io.assent.coordinator.routing;
 
 import java.net.InetAddress;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.server.autoconfigure.ServerProperties;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.boot.web.server.servlet.context.ServletWebServerApplicationContext;
@@ -16,18 +18,23 @@ public final class OwnUrl implements ApplicationListener<WebServerInitializedEve
 
     private final String scheme;
     private final String host;
-    private volatile String url;
-    private final boolean configured;
+    private final String contextPath;
+    private final @Nullable String configuredUrl;
+    private volatile String listeningUrl;
 
     /** Takes the URL from the layout, or derives it from the server properties if the layout has none. */
     public OwnUrl(ClusterLayout layout, ServerProperties server) {
-        String given = layout.self().url();
+        configuredUrl = layout.self().url();
         InetAddress address = server.getAddress();
-        configured = given != null;
+        contextPath = Objects.requireNonNullElse(server.getServlet().getContextPath(), "");
         scheme = server.getSsl() != null && server.getSsl().isEnabled() ? "https" : "http";
         host = address == null || address.isAnyLocalAddress() ? "localhost" : text(address);
         Integer port = server.getPort();
-        url = given == null ? scheme + "://" + host + ":" + (port == null ? 8080 : port) : given;
+        listeningUrl = urlWithPort(port == null ? 8080 : port);
+    }
+
+    private String urlWithPort(int port) {
+        return scheme + "://" + host + ":" + port + contextPath;
     }
 
     private static String text(InetAddress address) {
@@ -39,13 +46,18 @@ public final class OwnUrl implements ApplicationListener<WebServerInitializedEve
     public void onApplicationEvent(WebServerInitializedEvent event) {
         boolean main = event.getApplicationContext() instanceof ServletWebServerApplicationContext context
                 && context.getServerNamespace() == null;
-        if (main && !configured) {
-            url = scheme + "://" + host + ":" + event.getWebServer().getPort();
+        if (main) {
+            listeningUrl = urlWithPort(event.getWebServer().getPort());
         }
     }
 
     /** Returns the URL, without a trailing slash. */
     public String get() {
-        return url;
+        return configuredUrl == null ? listeningUrl : configuredUrl;
+    }
+
+    /** Returns the URL on which the server listens, even if another is configured. It has no trailing slash. */
+    public String listeningUrl() {
+        return listeningUrl;
     }
 }

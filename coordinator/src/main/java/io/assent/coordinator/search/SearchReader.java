@@ -2,6 +2,7 @@ package io.assent.coordinator.search;
 
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.rest.FieldErrors;
+import io.assent.coordinator.rest.InputFormats;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import java.time.DateTimeException;
@@ -11,9 +12,9 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,13 +118,12 @@ final class SearchReader {
 
     private @Nullable Set<Attention.Code> attention() {
         String text = one("attention");
-        if (text == null || text.equals(ANY)) {
+        if (text == null || text.equalsIgnoreCase(ANY)) {
             return text == null ? null : EnumSet.allOf(Attention.Code.class);
         }
-        for (Attention.Code code : Attention.Code.values()) {
-            if (code.name().equals(text)) {
-                return EnumSet.of(code);
-            }
+        Optional<Attention.Code> code = InputFormats.parseConstant(text, Attention.Code.values());
+        if (code.isPresent()) {
+            return EnumSet.of(code.get());
         }
         errors.add(
                 "attention",
@@ -148,33 +148,23 @@ final class SearchReader {
     }
 
     private long instant(String field, long otherwise) {
-        return parse(
-                field,
-                text -> Instant.parse(text).toEpochMilli(),
-                otherwise,
-                "must be an instant such as 2026-01-31T12:00:00Z");
+        String text = one(field);
+        try {
+            return text == null ? otherwise : Instant.parse(text).toEpochMilli();
+        } catch (DateTimeException | ArithmeticException e) {
+            errors.add(field, "must be an instant such as 2026-01-31T12:00:00Z");
+            return otherwise;
+        }
     }
 
     private long olderThan() {
-        long age = parse(
-                "olderThan",
-                text -> Duration.parse(text).toMillis(),
-                0L,
-                "must be a duration with a unit, for example 30s, 500ms or PT30S");
-        errors.require(age >= 0, "olderThan", "must not be negative");
-        return age;
-    }
-
-    private <T> T parse(String field, Function<String, T> parser, T otherwise, String message) {
-        String text = one(field);
-        if (text == null) {
-            return otherwise;
-        }
+        Duration age = errors.duration(one("olderThan"), Duration.ZERO, "olderThan");
+        errors.require(!age.isNegative(), "olderThan", "must not be negative");
         try {
-            return parser.apply(text);
-        } catch (DateTimeException | ArithmeticException e) {
-            errors.add(field, message);
-            return otherwise;
+            return age.toMillis();
+        } catch (ArithmeticException e) {
+            errors.add("olderThan", "is out of range");
+            return 0;
         }
     }
 

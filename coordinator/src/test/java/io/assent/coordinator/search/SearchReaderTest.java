@@ -68,6 +68,10 @@ class SearchReaderTest {
                 "from=2026-01-31T11:59:00Z",
                 "to=2026-01-31T11:59:00.001Z",
                 "olderThan=PT1M",
+                "olderThan=1m",
+                "state=committing&outcome=Committed&protocol=two-phase",
+                "attention=any",
+                "attention=slow",
                 "state=COMMITTING&participant=bank-a&olderThan=PT30S&limit=500&cursor="
             })
     void takesWhatMatches(String query) {
@@ -88,7 +92,11 @@ class SearchReaderTest {
                 "label=order:17&label=shop:b",
                 "from=2026-01-31T11:59:00.001Z",
                 "to=2026-01-31T11:59:00Z",
-                "olderThan=PT1M0.001S"
+                "olderThan=PT1M0.001S",
+                "olderThan=60001ms",
+                "olderThan=2d",
+                "state=pre-committing",
+                "attention=waits-for-vote"
             })
     void leavesOutWhatDoesNot(String query) {
         assertThat(finds(query)).isFalse();
@@ -99,14 +107,15 @@ class SearchReaderTest {
             delimiter = '|',
             value = {
                 "state=DONE | state must be one of ACTIVE, PREPARING,",
-                "outcome=committed | outcome must be one of COMMITTED, ABORTED",
+                "outcome=commit | outcome must be one of COMMITTED, ABORTED",
                 "attention=ALL | attention must be one of ANY, WAITS_FOR_VOTE,",
                 "protocol=XA | protocol must be one of TWO_PHASE,",
                 "label=order | label must have the form key:value, for example order:17",
                 "label=a:1&label=a:2 | label specifies the key a twice",
                 "from=yesterday | from must be an instant such as 2026-01-31T12:00:00Z",
                 "from=+1000000000-12-31T23:59:59Z | from must be an instant",
-                "olderThan=30s | olderThan must be a duration with a unit, for example 30s",
+                "olderThan=30 | olderThan must be a duration with a unit, for example 30s",
+                "olderThan=999999999999d | olderThan is out of range",
                 "olderThan=PT-1S | olderThan must not be negative",
                 "limit=0 | limit must be an integer between 1 and 500",
                 "limit=501 | limit must be an integer between 1 and 500",
