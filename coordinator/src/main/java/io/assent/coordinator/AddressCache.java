@@ -8,11 +8,11 @@ import java.security.Security;
  */
 final class AddressCache {
 
-    private static final String FOUND = "networkaddress.cache.ttl";
-    private static final String NOT_FOUND = "networkaddress.cache.negative.ttl";
+    private static final String POSITIVE_TTL = "networkaddress.cache.ttl";
+    private static final String NEGATIVE_TTL = "networkaddress.cache.negative.ttl";
 
     /** The JDK's default time in seconds for caching failed lookups. */
-    private static final String JDK_NOT_FOUND = "10";
+    private static final String JDK_NEGATIVE_TTL = "10";
 
     private AddressCache() {}
 
@@ -21,16 +21,16 @@ final class AddressCache {
      * reads them only once.
      */
     static void shorten() {
-        if (Security.getProperty(FOUND) == null && System.getProperty("sun.net.inetaddr.ttl") == null) {
-            Security.setProperty(FOUND, "3");
+        if (Security.getProperty(POSITIVE_TTL) == null && System.getProperty("sun.net.inetaddr.ttl") == null) {
+            Security.setProperty(POSITIVE_TTL, "3");
         }
-        if (JDK_NOT_FOUND.equals(Security.getProperty(NOT_FOUND))) {
-            Security.setProperty(NOT_FOUND, "1");
+        if (JDK_NEGATIVE_TTL.equals(Security.getProperty(NEGATIVE_TTL))) {
+            Security.setProperty(NEGATIVE_TTL, "1");
         }
         // Ratis has its own address cache, which is controlled by the system property of the same name.
-        String found = Security.getProperty(FOUND);
-        if (System.getProperty(FOUND) == null && found != null) {
-            System.setProperty(FOUND, found);
+        String positiveTtl = Security.getProperty(POSITIVE_TTL);
+        if (System.getProperty(POSITIVE_TTL) == null && positiveTtl != null) {
+            System.setProperty(POSITIVE_TTL, positiveTtl);
         }
     }
 }

@@ -39,7 +39,7 @@ final class CommandLine {
     private CommandLine() {}
 
     /** Returns the text to print instead of starting a node, or {@code null} if a node should start. */
-    static @Nullable String answer(List<String> arguments) {
+    static @Nullable String outputFor(List<String> arguments) {
         if (arguments.contains("--help")) {
             return HELP;
         }
@@ -47,8 +47,8 @@ final class CommandLine {
     }
 
     private static String version() {
-        String built = CommandLine.class.getPackage().getImplementationVersion();
-        return "Assent coordinator " + (built == null ? "(development build)" : built) + ", Java " + Runtime.version()
-                + "\n";
+        String version = CommandLine.class.getPackage().getImplementationVersion();
+        return "Assent coordinator " + (version == null ? "(development build)" : version) + ", Java "
+                + Runtime.version() + "\n";
     }
 }

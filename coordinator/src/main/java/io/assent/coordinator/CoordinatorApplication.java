@@ -17,9 +17,9 @@ public class CoordinatorApplication {
      * @param args properties as {@code --name=value}, or {@code --help} or {@code --version}
      */
     public static void main(String[] args) {
-        String asked = CommandLine.answer(List.of(args));
-        if (asked != null) {
-            System.out.writeBytes(asked.getBytes(StandardCharsets.UTF_8));
+        String output = CommandLine.outputFor(List.of(args));
+        if (output != null) {
+            System.out.writeBytes(output.getBytes(StandardCharsets.UTF_8));
             return;
         }
         AddressCache.shorten();

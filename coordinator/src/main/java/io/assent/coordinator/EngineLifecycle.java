@@ -31,14 +31,14 @@ final class EngineLifecycle implements SmartLifecycle {
     private final HostedGroups groups;
     private final OwnAcceptors acceptors;
     private final Joining joining;
-    private final boolean alone;
+    private final boolean singleNode;
     private volatile boolean running;
 
-    EngineLifecycle(RaftNode node, HostedGroups groups, OwnAcceptors acceptors, Joining joining, boolean alone) {
+    EngineLifecycle(RaftNode node, HostedGroups groups, OwnAcceptors acceptors, Joining joining, boolean singleNode) {
         this.node = node;
         this.acceptors = acceptors;
         this.joining = joining;
-        this.alone = alone;
+        this.singleNode = singleNode;
         this.groups = groups;
     }
 
@@ -64,7 +64,7 @@ final class EngineLifecycle implements SmartLifecycle {
             throw e;
         }
         running = true;
-        if (alone) {
+        if (singleNode) {
             LOG.info(
                     "Running as a single node. Acknowledged decisions are durable, but no transaction can complete while this node is down. Configure three nodes in assent.cluster.nodes to tolerate one node failure.");
         }

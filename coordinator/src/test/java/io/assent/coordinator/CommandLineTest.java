@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 class CommandLineTest {
 
     /** A line about a setting: its name, and its default where the line has one. */
-    private static final Pattern SETTING = Pattern.compile("(?m)^  (assent\\.[^ ]+) .*?(?:\\(([^ ()]+)\\).*)?$");
+    private static final Pattern PROPERTY = Pattern.compile("(?m)^  (assent\\.[^ ]+) .*?(?:\\(([^ ()]+)\\).*)?$");
 
     @Test
     void startsANodeUnlessAskedForSomethingElse() {
-        assertThat(CommandLine.answer(List.of())).isNull();
-        assertThat(CommandLine.answer(List.of("--assent.node.id=--help", "--server.port=0")))
+        assertThat(CommandLine.outputFor(List.of())).isNull();
+        assertThat(CommandLine.outputFor(List.of("--assent.node.id=--help", "--server.port=0")))
                 .isNull();
     }
 
@@ -27,25 +27,26 @@ class CommandLineTest {
     void helpNamesSettingsAsTheManualDoes() throws IOException {
         String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
 
-        List<MatchResult> settings =
-                SETTING.matcher(answer("--server.port=0", "--help")).results().toList();
+        List<MatchResult> properties = PROPERTY.matcher(outputFor("--server.port=0", "--help"))
+                .results()
+                .toList();
 
-        assertThat(settings).hasSizeGreaterThanOrEqualTo(10).allSatisfy(setting -> {
-            String name = setting.group(1).replaceFirst("\\[0].*", "");
+        assertThat(properties).hasSizeGreaterThanOrEqualTo(10).allSatisfy(property -> {
+            String name = property.group(1).replaceFirst("\\[0].*", "");
             String ofTheManual = manual.lines()
                     .filter(line -> line.startsWith("| `" + name + "` |"))
                     .findFirst()
                     .orElse("");
             assertThat(ofTheManual).as(name).isNotEmpty();
-            if (setting.group(2) != null) {
-                assertThat(ofTheManual).contains("| `" + setting.group(2) + "` |");
+            if (property.group(2) != null) {
+                assertThat(ofTheManual).contains("| `" + property.group(2) + "` |");
             }
         });
     }
 
     @Test
     void helpFitsATerminalAndNamesPagesThatExist() {
-        String help = answer("--help");
+        String help = outputFor("--help");
 
         assertThat(help.lines()).allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(120));
         assertThat(Pattern.compile("docs/[a-z/]+\\.md").matcher(help).results())
@@ -55,13 +56,13 @@ class CommandLineTest {
 
     @Test
     void versionIsOneLineThatNamesJavaToo() {
-        assertThat(answer("--version"))
+        assertThat(outputFor("--version"))
                 .startsWith("Assent coordinator ")
                 .endsWith("Java " + Runtime.version() + "\n")
                 .hasLineCount(1);
     }
 
-    private static String answer(String... arguments) {
-        return Objects.requireNonNull(CommandLine.answer(List.of(arguments)));
+    private static String outputFor(String... arguments) {
+        return Objects.requireNonNull(CommandLine.outputFor(List.of(arguments)));
     }
 }

@@ -27,7 +27,7 @@ public final class LockedDirectory implements AutoCloseable {
      * @throws StartupRefusedException if the directory is already locked or cannot be used
      */
     public static <T> T open(Path directory, Content<T> content) {
-        LockedDirectory lock = take(directory);
+        LockedDirectory lock = acquire(directory);
         try {
             return content.open(lock);
         } catch (IOException e) {
@@ -39,7 +39,7 @@ public final class LockedDirectory implements AutoCloseable {
         }
     }
 
-    private static LockedDirectory take(Path directory) {
+    private static LockedDirectory acquire(Path directory) {
         try {
             Files.createDirectories(directory);
             FileChannel channel =

@@ -23,12 +23,12 @@ final class TransactionMetrics implements Observer {
     private static final String NONE = "none";
 
     private final MeterRegistry meters;
-    private final Map<Ending, Counter> endings = new ConcurrentHashMap<>();
+    private final Map<OutcomeTags, Counter> outcomeCounters = new ConcurrentHashMap<>();
     private final Map<Phase, Timer> phases = new ConcurrentHashMap<>();
     private final Counter adopted;
 
     /** The tag values of one outcome counter. Their cardinality is low. */
-    private record Ending(String protocol, String outcome, String reason) {}
+    private record OutcomeTags(String protocol, String outcome, String reason) {}
 
     TransactionMetrics(MeterRegistry meters) {
         this.meters = meters;
@@ -42,16 +42,17 @@ final class TransactionMetrics implements Observer {
         String outcome = transaction.outcome() == null ? NONE : tag(transaction.outcome());
         String reason =
                 transaction.reason() == null ? NONE : tag(transaction.reason().code());
-        endings.computeIfAbsent(new Ending(tag(transaction.id().protocol()), outcome, reason), this::counter)
+        outcomeCounters
+                .computeIfAbsent(new OutcomeTags(tag(transaction.id().protocol()), outcome, reason), this::counter)
                 .increment();
     }
 
-    private Counter counter(Ending ending) {
+    private Counter counter(OutcomeTags tags) {
         return Counter.builder("assent.transactions")
                 .description("Transactions that finished while this node was their leader")
-                .tag("protocol", ending.protocol())
-                .tag("outcome", ending.outcome())
-                .tag("reason", ending.reason())
+                .tag("protocol", tags.protocol())
+                .tag("outcome", tags.outcome())
+                .tag("reason", tags.reason())
                 .register(meters);
     }
 

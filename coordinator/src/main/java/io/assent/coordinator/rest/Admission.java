@@ -37,12 +37,12 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
     /** The time constant of the moving average of the queue length. */
     private static final double MEAN_NANOS = 1e9;
 
-    private final int whenBusy;
-    private final int atAll;
-    private final Semaphore places;
+    private final int softLimit;
+    private final int hardLimit;
+    private final Semaphore permits;
     private final LongSupplier nanos;
     private final AtomicInteger inProgress = new AtomicInteger();
-    private final Counter refused;
+    private final Counter rejections;
 
     private final AtomicReference<MeanQueue> queue;
 
@@ -58,14 +58,14 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
         this(properties.requests(), Runtime.getRuntime().maxMemory(), System::nanoTime, meters);
     }
 
-    Admission(int whenBusy, long heapBytes, LongSupplier nanos, MeterRegistry meters) {
-        this.whenBusy = whenBusy;
-        int all = (int) Math.max(2L * whenBusy, heapBytes / 4 / REQUEST_BYTES);
-        this.places = new Semaphore(all, true);
-        this.atAll = all / 4 * 3; // The rest is reserved for commits, probes and operators.
+    Admission(int softLimit, long heapBytes, LongSupplier nanos, MeterRegistry meters) {
+        this.softLimit = softLimit;
+        int totalPermits = (int) Math.max(2L * softLimit, heapBytes / 4 / REQUEST_BYTES);
+        this.permits = new Semaphore(totalPermits, true);
+        this.hardLimit = totalPermits / 4 * 3; // The rest is reserved for commits, probes and operators.
         this.nanos = nanos;
         queue = new AtomicReference<>(new MeanQueue(0, nanos.getAsLong()));
-        refused = Counter.builder("assent.admission.refused")
+        rejections = Counter.builder("assent.admission.refused")
                 .description("Begin requests rejected because this node was overloaded")
                 .register(meters);
         Gauge.builder("assent.admission.requests", inProgress, AtomicInteger::get)
@@ -82,13 +82,13 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
         factory.addProtocolHandlerCustomizers(handler -> {
             Executor threads = handler.getExecutor();
             if (threads != null) {
-                handler.setExecutor(watching(threads));
+                handler.setExecutor(instrument(threads));
             }
         });
     }
 
     /** Returns an executor that delegates to the given one and counts each request from the time it is submitted. */
-    Executor watching(Executor threads) {
+    Executor instrument(Executor threads) {
         return request -> {
             long arrived = nanos.getAsLong();
             inProgress.incrementAndGet();
@@ -103,11 +103,11 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
 
     private void run(Runnable request, long arrived) {
         meanQueue(nanos.getAsLong() - arrived);
-        places.acquireUninterruptibly();
+        permits.acquireUninterruptibly();
         try {
             request.run();
         } finally {
-            places.release();
+            permits.release();
             inProgress.decrementAndGet();
         }
     }
@@ -124,12 +124,12 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
      */
     void admit() {
         int requests = inProgress.get();
-        if (requests > whenBusy && (requests > atAll || meanQueue(0) > STANDING_QUEUE)) {
-            refused.increment();
+        if (requests > softLimit && (requests > hardLimit || meanQueue(0) > STANDING_QUEUE)) {
+            rejections.increment();
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
                     "This node is overloaded: " + requests + " requests are in progress and it is short of "
-                            + (requests > atAll ? "heap memory" : "CPU time")
+                            + (requests > hardLimit ? "heap memory" : "CPU time")
                             + ". No transaction was started. Retry the same request after the Retry-After delay.");
         }
     }

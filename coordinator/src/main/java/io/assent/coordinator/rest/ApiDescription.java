@@ -53,7 +53,7 @@ class ApiDescription {
             List.copyOf(EnumSet.range(ProblemType.INVALID_REQUEST, ProblemType.NOT_READY));
 
     /** The response types that appear in no controller signature. */
-    private static final List<Class<?>> ANSWERS = List.of(
+    private static final List<Class<?>> EXTRA_RESPONSE_TYPES = List.of(
             BatchAnswer.class, ConfirmationView.class, EventsView.class, LiveEventView.class, TransactionsView.class);
 
     @Bean
@@ -81,27 +81,30 @@ class ApiDescription {
     @Bean
     OpenApiCustomizer operations() {
         return api -> {
-            ANSWERS.forEach(
+            EXTRA_RESPONSE_TYPES.forEach(
                     type -> ModelConverters.getInstance(true).readAll(type).forEach(api.getComponents()::addSchemas));
-            JsonNode texts = read("api-operations.yaml");
+            JsonNode descriptions = read("api-operations.yaml");
             api.getPaths()
                     .forEach((path, item) -> item.readOperationsMap()
-                            .forEach((method, shown) -> item.operation(
+                            .forEach((method, generated) -> item.operation(
                                     method,
-                                    complete(texts.required(method + " " + path), shown, api.getComponents()))));
+                                    complete(
+                                            descriptions.required(method + " " + path),
+                                            generated,
+                                            api.getComponents()))));
         };
     }
 
-    private static Operation complete(JsonNode text, Operation shown, Components components) {
+    private static Operation complete(JsonNode text, Operation generated, Components components) {
         Operation operation = Json31.mapper().convertValue(text, Operation.class);
         List<Parameter> parameters = Stream.concat(
-                        parameters(shown).filter(one -> one.getIn().equals("path")), parameters(operation))
+                        parameters(generated).filter(one -> one.getIn().equals("path")), parameters(operation))
                 .toList();
         parameters.forEach(parameter -> describe(parameter, components));
         operation
                 .parameters(parameters.isEmpty() ? null : parameters)
-                .requestBody(shown.getRequestBody())
-                .responses(Objects.requireNonNullElse(operation.getResponses(), shown.getResponses()));
+                .requestBody(generated.getRequestBody())
+                .responses(Objects.requireNonNullElse(operation.getResponses(), generated.getResponses()));
         if (operation.getRequestBody() != null) {
             describe(operation.getRequestBody(), operation.getOperationId(), components);
         }
@@ -122,9 +125,9 @@ class ApiDescription {
         if (parameter.getSchema() == null) {
             parameter.schema(new StringSchema()); // OpenAPI requires a schema for every parameter.
         }
-        ApiWords.ofParameter(parameter.getName()).ifPresent(words -> {
-            components.addSchemas(words.schema(), words.definition());
-            parameter.schema(words.reference());
+        ApiEnum.ofParameter(parameter.getName()).ifPresent(values -> {
+            components.addSchemas(values.schema(), values.definition());
+            parameter.schema(values.reference());
         });
     }
 

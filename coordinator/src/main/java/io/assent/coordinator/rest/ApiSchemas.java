@@ -40,7 +40,7 @@ final class ApiSchemas implements ModelConverter {
      * The required fields of each request. Request records accept {@code null} for every field, so that one response
      * can list all missing fields.
      */
-    private static final Map<Class<?>, List<String>> NEEDED = Map.of(
+    private static final Map<Class<?>, List<String>> REQUIRED_FIELDS = Map.of(
             BranchRequest.class, List.of("participant", "endpoint"),
             CommitBranch.class, List.of("participant"),
             LookupRequest.class, List.of("branches"),
@@ -50,11 +50,11 @@ final class ApiSchemas implements ModelConverter {
             VotesForm.class, List.of("acceptor", "incarnation", "votes"),
             VotesForm.Item.class, List.of("transaction", "branch", "participants"));
 
-    private final Properties texts;
+    private final Properties descriptions;
 
     /** Loads the field descriptions. */
     ApiSchemas() throws IOException {
-        texts = PropertiesLoaderUtils.loadProperties(new ClassPathResource("api-fields.properties"));
+        descriptions = PropertiesLoaderUtils.loadProperties(new ClassPathResource("api-fields.properties"));
     }
 
     @Override
@@ -89,40 +89,41 @@ final class ApiSchemas implements ModelConverter {
         definition.setRequired(required);
         definition.getProperties().replaceAll((field, schema) -> {
             if (!required.contains(field)) {
-                mayBeNull(schema);
+                markNullable(schema);
             }
-            Schema<?> said = ApiWords.ofField(name, field)
-                    .<Schema<?>>map(words -> {
-                        context.defineModel(words.schema(), words.definition());
-                        return inPlaceOf(schema, words);
+            Schema<?> documented = ApiEnum.ofField(name, field)
+                    .<Schema<?>>map(values -> {
+                        context.defineModel(values.schema(), values.definition());
+                        return withEnum(schema, values);
                     })
                     .orElse(schema);
-            said.setDescription(text(name, field));
+            documented.setDescription(description(name, field));
             if (INSTANTS.contains(field)) {
-                said.setFormat("date-time");
+                documented.setFormat("date-time");
             }
-            return said;
+            return documented;
         });
     }
 
-    private static Schema<?> inPlaceOf(Schema<?> text, ApiWords words) {
+    private static Schema<?> withEnum(Schema<?> text, ApiEnum values) {
         if (text.getItems() == null) {
-            return words.reference();
+            return values.reference();
         }
-        text.setItems(words.reference());
+        text.setItems(values.reference());
         return text;
     }
 
     /** Returns the description of a field. A search result falls back to the descriptions of a transaction's fields. */
-    private @Nullable String text(String schema, String field) {
-        return texts.getProperty(schema + "." + field, texts.getProperty(schema.replace("Found", "") + "." + field));
+    private @Nullable String description(String schema, String field) {
+        return descriptions.getProperty(
+                schema + "." + field, descriptions.getProperty(schema.replace("Found", "") + "." + field));
     }
 
     /**
      * Marks an array or object as nullable. Otherwise, generated clients send an unset list as an empty one, and a
      * commit request that omits {@code branches} differs from one with an empty list.
      */
-    private static void mayBeNull(Schema<?> schema) {
+    private static void markNullable(Schema<?> schema) {
         if (schema.getTypes() != null
                 && (schema.getTypes().contains("array") || schema.getTypes().contains("object"))) {
             schema.addType("null");
@@ -130,8 +131,8 @@ final class ApiSchemas implements ModelConverter {
     }
 
     private static List<String> required(Class<?> described) {
-        if (NEEDED.containsKey(described) || !described.isRecord()) {
-            return NEEDED.getOrDefault(described, List.of());
+        if (REQUIRED_FIELDS.containsKey(described) || !described.isRecord()) {
+            return REQUIRED_FIELDS.getOrDefault(described, List.of());
         }
         return Arrays.stream(described.getRecordComponents())
                 .filter(component -> !component.getAnnotatedType().isAnnotationPresent(Nullable.class))

@@ -28,7 +28,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class BatchController {
 
-    static final int MOST = 256;
+    static final int MAX_REQUESTS = 256;
 
     private static final PathContainer BEGIN = PathContainer.parsePath("/v1/transactions");
     private static final PathContainer COMMIT = PathContainer.parsePath("/v1/transactions/id/commit");
@@ -55,20 +55,20 @@ final class BatchController {
             throws IOException {
         List<BatchRequest.Item> items = check(body);
         Caller caller = Caller.of(request);
-        BatchResponse answers = new BatchResponse(routing, IncomingRequest.of(request));
-        items.forEach(item -> answers.add(item, () -> call(item, caller)));
+        BatchResponse batchResponse = new BatchResponse(routing, IncomingRequest.of(request));
+        items.forEach(item -> batchResponse.add(item, () -> call(item, caller)));
         response.setContentType(MediaType.APPLICATION_NDJSON_VALUE);
         response.setHeader(DO_NOT_BUFFER, "no");
-        answers.writeTo(response.getOutputStream());
+        batchResponse.writeTo(response.getOutputStream());
     }
 
     private static List<BatchRequest.Item> check(@Nullable BatchRequest body) {
         FieldErrors errors = new FieldErrors();
         List<BatchRequest.@Nullable Item> given = body == null || body.requests() == null ? List.of() : body.requests();
-        if (given.size() > MOST) {
+        if (given.size() > MAX_REQUESTS) {
             throw RefusedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The batch has " + given.size() + " requests, but the maximum is " + MOST
+                    "The batch has " + given.size() + " requests, but the maximum is " + MAX_REQUESTS
                             + ". Split it into several batches.");
         }
         errors.require(!given.isEmpty(), "requests", "must contain at least one request");

@@ -40,9 +40,9 @@ final class BatchResponse {
     private static final long LINGER_NANOS = Duration.ofMillis(1).toNanos();
 
     private final LeaderRouting routing;
-    private final IncomingRequest whole;
+    private final IncomingRequest batchRequest;
     private final Queue<byte[]> lines = new ArrayDeque<>();
-    private final List<Asked> asked = new ArrayList<>();
+    private final List<PendingCall> pendingCalls = new ArrayList<>();
 
     /**
      * The tasks for the batch's thread, at most one per item. This is the only mutable state that other threads access.
@@ -51,14 +51,14 @@ final class BatchResponse {
 
     private int requests;
 
-    private record Part(int place, BatchRequest.Item item, String path) {}
+    private record Part(int index, BatchRequest.Item item, String path) {}
 
     /** A pending result from a local leader, with its deadline in terms of {@link System#nanoTime}. */
-    private record Asked(CompletableFuture<LeaderAnswer> answer, long end) {}
+    private record PendingCall(CompletableFuture<LeaderAnswer> result, long deadline) {}
 
-    BatchResponse(LeaderRouting routing, IncomingRequest whole) {
+    BatchResponse(LeaderRouting routing, IncomingRequest batchRequest) {
         this.routing = routing;
-        this.whole = whole;
+        this.batchRequest = batchRequest;
     }
 
     /**
@@ -74,8 +74,8 @@ final class BatchResponse {
             // entry.
             steps.add(() -> run(
                     part,
-                    () -> routing.ledHere(call.home())
-                            .ifPresentOrElse(group -> ask(part, call, group), () -> route(part, call))));
+                    () -> routing.ledHere(call.groupNumber())
+                            .ifPresentOrElse(group -> submit(part, call, group), () -> route(part, call))));
         });
     }
 
@@ -85,33 +85,34 @@ final class BatchResponse {
         try {
             step.run();
         } catch (RuntimeException e) {
-            answer(part, ProblemResponses.of(e, "POST", part.path()));
+            respond(part, ProblemResponses.of(e, "POST", part.path()));
         } finally {
             TransactionLogging.end();
         }
     }
 
-    private void ask(Part part, LeaderCall call, Group group) {
-        CompletableFuture<LeaderAnswer> answer = call.question().apply(group);
-        asked.add(new Asked(answer, System.nanoTime() + call.timeLeft().get().toNanos()));
+    private void submit(Part part, LeaderCall call, Group group) {
+        CompletableFuture<LeaderAnswer> result = call.submission().apply(group);
+        pendingCalls.add(new PendingCall(
+                result, System.nanoTime() + call.timeLeft().get().toNanos()));
         // The group's event loop completes the future, and must not spend time building the response.
-        var unused = answer.whenComplete((known, cancelled) -> steps.add(() -> run(
+        var unused = result.whenComplete((value, cancelled) -> steps.add(() -> run(
                 part,
                 () -> call.responder()
-                        .respond(Optional.ofNullable(known), group)
-                        .ifPresentOrElse(response -> answer(part, response), () -> route(part, call)))));
+                        .respond(Optional.ofNullable(value), group)
+                        .ifPresentOrElse(response -> respond(part, response), () -> route(part, call)))));
     }
 
     private void route(Part part, LeaderCall call) {
         BatchRequest.Item item = part.item();
 
-        IncomingRequest alone =
-                whole.part(part.path(), item.key(), () -> RestJson.STRICT.writeValueAsBytes(item.body()));
-        Thread.startVirtualThread(() -> run(part, () -> answer(part, call.await(routing, alone))));
+        IncomingRequest itemRequest =
+                batchRequest.part(part.path(), item.key(), () -> RestJson.STRICT.writeValueAsBytes(item.body()));
+        Thread.startVirtualThread(() -> run(part, () -> respond(part, call.await(routing, itemRequest))));
     }
 
-    private void answer(Part part, ResponseEntity<?> response) {
-        byte[] line = RestJson.STRICT.writeValueAsBytes(line(part.place(), response));
+    private void respond(Part part, ResponseEntity<?> response) {
+        byte[] line = RestJson.STRICT.writeValueAsBytes(line(part.index(), response));
         steps.add(() -> lines.add(line));
     }
 
@@ -120,9 +121,9 @@ final class BatchResponse {
      * them before it sends its next batch.
      */
     void writeTo(OutputStream out) throws IOException {
-        int answered = 0;
+        int written = 0;
         try {
-            while (answered < requests) {
+            while (written < requests) {
                 Runnable step = steps.poll(LINGER_NANOS, TimeUnit.NANOSECONDS);
                 if (step == null) {
 
@@ -133,18 +134,18 @@ final class BatchResponse {
                 while (!lines.isEmpty()) {
                     out.write(lines.remove());
                     out.write('\n');
-                    answered++;
+                    written++;
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("Interrupted while processing a batch", e);
         } finally {
-            if (answered < requests) {
+            if (written < requests) {
                 // The client has disconnected. Its requests continue, and timeouts release their capacity at the
                 // leader.
-                for (Asked one : asked) {
-                    var unused = one.answer().orTimeout(one.end() - System.nanoTime(), TimeUnit.NANOSECONDS);
+                for (PendingCall one : pendingCalls) {
+                    var unused = one.result().orTimeout(one.deadline() - System.nanoTime(), TimeUnit.NANOSECONDS);
                 }
             }
         }
@@ -156,12 +157,12 @@ final class BatchResponse {
         while (step == null) {
             long now = System.nanoTime();
             long next = Long.MAX_VALUE;
-            asked.removeIf(one -> one.answer().isDone());
-            for (Asked one : asked) {
-                if (one.end() - now <= 0) {
-                    one.answer().cancel(false);
+            pendingCalls.removeIf(one -> one.result().isDone());
+            for (PendingCall one : pendingCalls) {
+                if (one.deadline() - now <= 0) {
+                    one.result().cancel(false);
                 }
-                next = Math.min(next, one.end() - now);
+                next = Math.min(next, one.deadline() - now);
             }
             step = steps.poll(next, TimeUnit.NANOSECONDS);
         }
@@ -169,21 +170,21 @@ final class BatchResponse {
     }
 
     /** Converts a response to a batch line. A response from another node arrives as raw bytes and is parsed first. */
-    private static BatchAnswer line(int place, ResponseEntity<?> answer) {
-        HttpHeaders headers = answer.getHeaders();
-        Object body = answer.getBody();
-        boolean elsewhere = body instanceof byte[];
+    private static BatchAnswer line(int index, ResponseEntity<?> result) {
+        HttpHeaders headers = result.getHeaders();
+        Object body = result.getBody();
+        boolean forwarded = body instanceof byte[];
         if (body instanceof byte[] written) {
-            boolean refused = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
-            body = refused
+            boolean isProblem = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
+            body = isProblem
                     ? RestJson.STRICT.readValue(written, ProblemView.class)
                     : RestJson.STRICT.readValue(written, TransactionView.class);
         }
         return new BatchAnswer(
-                place,
-                answer.getStatusCode().value(),
+                index,
+                result.getStatusCode().value(),
                 headers.getFirst(HttpHeaders.RETRY_AFTER),
-                elsewhere ? headers.getFirst(Headers.LEADER) : null,
+                forwarded ? headers.getFirst(Headers.LEADER) : null,
                 body instanceof TransactionView transaction ? transaction : null,
                 body instanceof ProblemView problem ? problem : null);
     }

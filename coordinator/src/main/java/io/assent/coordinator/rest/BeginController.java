@@ -35,13 +35,14 @@ final class BeginController {
 
     private final LeaderRouting routing;
     private final LimitProperties limits;
-    private final AnswerWriter answers;
+    private final TransactionResponses responses;
     private final Admission admission;
 
-    BeginController(LeaderRouting routing, LimitProperties limits, AnswerWriter answers, Admission admission) {
+    BeginController(
+            LeaderRouting routing, LimitProperties limits, TransactionResponses responses, Admission admission) {
         this.routing = routing;
         this.limits = limits;
-        this.answers = answers;
+        this.responses = responses;
         this.admission = admission;
     }
 
@@ -60,11 +61,12 @@ final class BeginController {
                 routing.homeOf(begin.key()),
                 limits.waitDefault(),
                 group -> group.begin(begin),
-                (answer, group) -> answers.write(answer, null, group, path, shown -> begun(shown, group, path)));
+                (result, group) ->
+                        responses.fromResult(result, null, group, path, shown -> toResponse(shown, group, path)));
     }
 
-    private ResponseEntity<?> begun(LeaderAnswer.Shown shown, Group group, String path) {
-        HttpHeaders headers = answers.headers(group);
+    private ResponseEntity<?> toResponse(LeaderAnswer.Shown shown, Group group, String path) {
+        HttpHeaders headers = responses.headers(group);
         if (shown.created()) {
             headers.set(HttpHeaders.LOCATION, path + "/" + shown.transaction().id());
         }

@@ -27,19 +27,19 @@ final class BranchController {
     private final LeaderRouting routing;
     private final BranchReader reader;
     private final LimitProperties limits;
-    private final AnswerWriter answers;
+    private final TransactionResponses responses;
 
     BranchController(
             TransactionIds ids,
             LeaderRouting routing,
             BranchReader reader,
             LimitProperties limits,
-            AnswerWriter answers) {
+            TransactionResponses responses) {
         this.ids = ids;
         this.routing = routing;
         this.reader = reader;
         this.limits = limits;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     @PostMapping("/v1/transactions/{id}/branches")
@@ -58,16 +58,16 @@ final class BranchController {
                 transaction.group(),
                 limits.waitDefault(),
                 group -> group.enlist(transaction, member, limits.branches()),
-                (answer, group) ->
-                        answers.write(answer, transaction, group, path, shown -> enlisted(shown, member, group)));
+                (result, group) -> responses.fromResult(
+                        result, transaction, group, path, shown -> toResponse(shown, member, group)));
         return call.await(routing, IncomingRequest.of(request));
     }
 
-    private ResponseEntity<?> enlisted(LeaderAnswer.Shown shown, Member member, Group group) {
+    private ResponseEntity<?> toResponse(LeaderAnswer.Shown shown, Member member, Group group) {
         Transaction.Branch branch = shown.transaction().branches().stream()
                 .filter(one -> one.participant().equals(member.participant()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("The enlisted branch is missing from the transaction"));
-        return answers.ok(shown.created() ? HttpStatus.CREATED : HttpStatus.OK, Views.of(branch), group);
+        return responses.ok(shown.created() ? HttpStatus.CREATED : HttpStatus.OK, Views.of(branch), group);
     }
 }

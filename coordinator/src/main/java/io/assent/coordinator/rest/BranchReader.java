@@ -76,7 +76,7 @@ final class BranchReader {
      * Returns the members listed in a commit request, or {@code null} if the request relies on the enlisted branches.
      */
     @Nullable
-    List<CommitMember> committed(@Nullable List<@Nullable CommitBranch> given, FieldErrors errors) {
+    List<CommitMember> readCommitBranches(@Nullable List<@Nullable CommitBranch> given, FieldErrors errors) {
         if (given == null) {
             return null;
         }
@@ -107,27 +107,27 @@ final class BranchReader {
     }
 
     /** Returns the members listed in an abort request. An invalid entry is skipped and does not prevent the abort. */
-    List<CommitMember> aborted(TransactionId id, List<@Nullable CommitBranch> given) {
-        FieldErrors leftOut = new FieldErrors();
+    List<CommitMember> readAbortBranches(TransactionId id, List<@Nullable CommitBranch> given) {
+        FieldErrors skipped = new FieldErrors();
         List<CommitMember> named = new ArrayList<>();
         for (int i = 0; i < Math.min(given.size(), limits.branches()); i++) {
-            reachable(given.get(i), "branches[" + i + "]", leftOut).ifPresent(named::add);
+            readAbortBranch(given.get(i), "branches[" + i + "]", skipped).ifPresent(named::add);
         }
-        leftOut.require(
+        skipped.require(
                 given.size() <= limits.branches(),
                 "branches",
                 "has " + given.size() + " entries, but only the first " + limits.branches() + " are used");
-        if (!leftOut.isEmpty()) {
+        if (!skipped.isEmpty()) {
             LOG.warn(
                     "Some branches listed in an abort request were skipped and will not be notified: transaction={} {}",
                     id,
-                    leftOut);
+                    skipped);
         }
         return named;
     }
 
     /** Reads a branch to notify of an abort. Only its participant ID and endpoints are used. */
-    private Optional<CommitMember> reachable(@Nullable CommitBranch given, String path, FieldErrors leftOut) {
+    private Optional<CommitMember> readAbortBranch(@Nullable CommitBranch given, String path, FieldErrors skipped) {
         if (given == null) {
             return Optional.empty();
         }
@@ -138,7 +138,7 @@ final class BranchReader {
                 path + ".",
                 Vote.values(),
                 errors);
-        leftOut.addAll(errors);
+        skipped.addAll(errors);
         return errors.isEmpty() ? Optional.of(member) : Optional.empty();
     }
 
@@ -163,13 +163,13 @@ final class BranchReader {
                 Boolean.TRUE.equals(branch.onePhase()),
                 branch.token(),
                 branch.calls(),
-                counted(errors.constant(branch.vote(), allowed, path + "vote")));
+                effectiveVote(errors.constant(branch.vote(), allowed, path + "vote")));
     }
 
     /**
      * Returns the vote, or {@code null} if this node ignores handed-over votes. NO always counts, as it can only abort.
      */
-    private @Nullable Vote counted(@Nullable Vote vote) {
+    private @Nullable Vote effectiveVote(@Nullable Vote vote) {
         boolean ignored = votes.handedOver() == VoteProperties.HandedOver.IGNORE && vote != Vote.NO;
         return ignored ? null : vote;
     }

@@ -25,26 +25,26 @@ import org.springframework.stereotype.Component;
 @Component
 final class Confirmations {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration CONFIRMATION_WINDOW = Duration.ofMinutes(10);
 
     /** The limit on pending confirmations, beyond which the oldest is evicted. It is far above normal use. */
-    private static final int MOST = 1_000;
+    private static final int MAX_PENDING = 1_000;
 
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
-    private final boolean needed;
+    private final boolean required;
     private final InstantSource clock;
-    private final Map<Subject, ConfirmationView> waiting = new LinkedHashMap<>();
+    private final Map<Subject, ConfirmationView> pending = new LinkedHashMap<>();
 
     private record Subject(TransactionId transaction, String branch, Outcome outcome) {}
 
     @Autowired
-    Confirmations(SecurityProperties settings) {
-        this(settings.twoPerson(), InstantSource.system());
+    Confirmations(SecurityProperties properties) {
+        this(properties.twoPerson(), InstantSource.system());
     }
 
-    Confirmations(boolean needed, InstantSource clock) {
-        this.needed = needed;
+    Confirmations(boolean required, InstantSource clock) {
+        this.required = required;
         this.clock = clock;
     }
 
@@ -56,31 +56,32 @@ final class Confirmations {
      * Removes the confirmation once the branch is resolved. It is kept until then so that the second operator can
      * retry.
      */
-    synchronized void used(TransactionId transaction, Group.Resolution resolution) {
-        waiting.remove(subject(transaction, resolution));
+    synchronized void remove(TransactionId transaction, Group.Resolution resolution) {
+        pending.remove(subject(transaction, resolution));
     }
 
     /**
      * Returns the pending confirmation, recording it on the first submission, or empty if the branch may be resolved
      * now.
      */
-    synchronized Optional<ConfirmationView> missingFor(TransactionId transaction, Group.Resolution resolution) {
-        if (!needed) {
+    synchronized Optional<ConfirmationView> findOrRecordPending(
+            TransactionId transaction, Group.Resolution resolution) {
+        if (!required) {
             return Optional.empty();
         }
         Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
-        waiting.values().removeIf(first -> !Instant.parse(first.confirmBefore()).isAfter(now));
+        pending.values().removeIf(first -> !Instant.parse(first.confirmBefore()).isAfter(now));
         Subject subject = subject(transaction, resolution);
-        ConfirmationView first = waiting.get(subject);
+        ConfirmationView first = pending.get(subject);
         if (first != null && !first.by().equals(resolution.operator())) {
             return Optional.empty();
         }
         if (first == null) {
             first = new ConfirmationView(
-                    resolution.operator(), now.plus(PATIENCE).toString());
-            waiting.put(subject, first);
-            if (waiting.size() > MOST) {
-                waiting.remove(waiting.keySet().iterator().next());
+                    resolution.operator(), now.plus(CONFIRMATION_WINDOW).toString());
+            pending.put(subject, first);
+            if (pending.size() > MAX_PENDING) {
+                pending.remove(pending.keySet().iterator().next());
             }
             AUDIT.info(
                     "Branch resolution awaits confirmation by a second operator: transaction={} branch={}"

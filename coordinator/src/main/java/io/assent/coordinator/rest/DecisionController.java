@@ -36,7 +36,7 @@ final class DecisionController {
     private final LeaderRouting routing;
     private final BranchReader branches;
     private final LimitProperties limits;
-    private final AnswerWriter answers;
+    private final TransactionResponses responses;
 
     DecisionController(
             TransactionIds ids,
@@ -44,13 +44,13 @@ final class DecisionController {
             LeaderRouting routing,
             BranchReader branches,
             LimitProperties limits,
-            AnswerWriter answers) {
+            TransactionResponses responses) {
         this.ids = ids;
         this.groups = groups;
         this.routing = routing;
         this.branches = branches;
         this.limits = limits;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     @PostMapping("/v1/transactions/{id}/commit")
@@ -69,7 +69,7 @@ final class DecisionController {
         Group.Await await = errors.constant(body.getAwait(), Group.Await.values(), "await");
         Duration wait = errors.duration(body.getWait(), limits.waitDefault(), "wait");
         errors.requireBetween(wait, Duration.ZERO, limits.waitMax(), "wait");
-        List<CommitMember> members = branches.committed(body.getBranches(), errors);
+        List<CommitMember> members = branches.readCommitBranches(body.getBranches(), errors);
         errors.throwIfAny();
         return call(
                 new Decision(transaction, Outcome.COMMITTED, members, path),
@@ -92,8 +92,9 @@ final class DecisionController {
         FieldErrors errors = new FieldErrors();
         errors.requireLength(reason.message(), limits.message(), "message");
         errors.throwIfAny();
-        List<CommitMember> named =
-                body == null || body.branches() == null ? List.of() : branches.aborted(transaction, body.branches());
+        List<CommitMember> named = body == null || body.branches() == null
+                ? List.of()
+                : branches.readAbortBranches(transaction, body.branches());
         return call(
                 new Decision(transaction, Outcome.ABORTED, null, path),
                 limits.waitDefault(),
@@ -102,28 +103,28 @@ final class DecisionController {
 
     /** A commit or abort request. {@code members} are the branches that a commit must consist of, or {@code null}. */
     private record Decision(
-            TransactionId id, Outcome wanted, @Nullable List<CommitMember> members, String path) {}
+            TransactionId id, Outcome requested, @Nullable List<CommitMember> members, String path) {}
 
     private LeaderCall call(
-            Decision decision, Duration patience, Function<Group, CompletableFuture<LeaderAnswer>> question) {
-        long end = System.nanoTime() + patience.toNanos();
+            Decision decision, Duration maxWait, Function<Group, CompletableFuture<LeaderAnswer>> submission) {
+        long end = System.nanoTime() + maxWait.toNanos();
         return new LeaderCall(
                 decision.id().group(),
-                patience,
+                maxWait,
                 () -> Duration.ofNanos(Math.max(0, end - System.nanoTime())),
-                question,
-                (answer, group) -> write(answer.or(() -> asItStands(decision, group)), decision, group),
+                submission,
+                (result, group) -> fromResult(result.or(() -> currentResult(decision, group)), decision, group),
                 () -> groups.founded(decision.id().group())
-                        .flatMap(group -> write(proved(decision, group), decision, group)));
+                        .flatMap(group -> fromResult(provenResult(decision, group), decision, group)));
     }
 
     /** Returns the current state of the transaction, which is the result when the wait times out. */
-    private static Optional<LeaderAnswer> asItStands(Decision decision, Group group) {
+    private static Optional<LeaderAnswer> currentResult(Decision decision, Group group) {
         return Optional.ofNullable(group.show(decision.id())).map(shown -> new LeaderAnswer.Shown(shown, false));
     }
 
     /** Returns the outcome that this node can prove (rules U1 and U3). A decision is final even without a leader. */
-    private static Optional<LeaderAnswer> proved(Decision decision, Group group) {
+    private static Optional<LeaderAnswer> provenResult(Decision decision, Group group) {
         OutcomeReader.Answer outcome = group.outcome(decision.id());
         return switch (outcome.status()) {
             case COMMITTED, ABORTED -> {
@@ -138,9 +139,9 @@ final class DecisionController {
         };
     }
 
-    private Optional<ResponseEntity<?>> write(Optional<LeaderAnswer> answer, Decision asked, Group group) {
+    private Optional<ResponseEntity<?>> fromResult(Optional<LeaderAnswer> result, Decision decision, Group group) {
         Function<LeaderAnswer.Shown, ResponseEntity<?>> outcome =
-                shown -> answers.outcome(asked.wanted(), shown.transaction(), group, asked.path());
-        return answer.flatMap(known -> answers.write(known, asked.id(), group, asked.path(), outcome));
+                shown -> responses.fromOutcome(decision.requested(), shown.transaction(), group, decision.path());
+        return result.flatMap(known -> responses.fromResult(known, decision.id(), group, decision.path(), outcome));
     }
 }

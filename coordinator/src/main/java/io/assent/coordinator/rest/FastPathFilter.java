@@ -55,16 +55,16 @@ final class FastPathFilter extends OncePerRequestFilter {
             throws ServletException, IOException {
         String path = request.getRequestURI();
         Matcher decision = DECISION.matcher(path);
-        if (!isUsual(request)) {
+        if (!isEligible(request)) {
             chain.doFilter(request, response);
         } else if (path.equals(BEGIN)) {
-            isFor(BEGIN, request);
-            write(answer(null, false, request), response);
+            setPathPattern(BEGIN, request);
+            write(dispatch(null, false, request), response);
         } else if (path.equals(BATCH)) {
-            isFor(BATCH, request);
+            setPathPattern(BATCH, request);
             batch(request, response);
         } else if (decision.matches()) {
-            isFor(BEGIN + "/{id}/" + decision.group(2), request);
+            setPathPattern(BEGIN + "/{id}/" + decision.group(2), request);
             decide(decision.group(1), decision.group(2).equals("commit"), request, response);
         } else {
             chain.doFilter(request, response);
@@ -72,7 +72,7 @@ final class FastPathFilter extends OncePerRequestFilter {
     }
 
     /** Sets the path pattern for metrics and traces, as Spring MVC would. */
-    private static void isFor(String pattern, HttpServletRequest request) {
+    private static void setPathPattern(String pattern, HttpServletRequest request) {
         ServerHttpObservationFilter.findObservationContext(request)
                 .ifPresent(context -> context.setPathPattern(pattern));
     }
@@ -81,7 +81,7 @@ final class FastPathFilter extends OncePerRequestFilter {
             throws IOException {
         TransactionLogging.begin(id);
         try {
-            write(answer(id, commit, request), response);
+            write(dispatch(id, commit, request), response);
         } finally {
             TransactionLogging.end();
         }
@@ -96,7 +96,7 @@ final class FastPathFilter extends OncePerRequestFilter {
     }
 
     /** Returns whether the request is a POST without a query string that sends JSON, or no body, and accepts JSON. */
-    private static boolean isUsual(HttpServletRequest request) throws IOException {
+    private static boolean isEligible(HttpServletRequest request) throws IOException {
         String type = request.getContentType();
         String accepted = request.getHeader(HttpHeaders.ACCEPT);
         return request.getMethod().equals(HttpMethod.POST.name())
@@ -113,7 +113,7 @@ final class FastPathFilter extends OncePerRequestFilter {
         return JSON.contains(type.replace(" ", "").toLowerCase(Locale.ROOT));
     }
 
-    private ResponseEntity<?> answer(@Nullable String id, boolean commit, HttpServletRequest request) {
+    private ResponseEntity<?> dispatch(@Nullable String id, boolean commit, HttpServletRequest request) {
 
         try {
             if (id == null) {
@@ -131,12 +131,12 @@ final class FastPathFilter extends OncePerRequestFilter {
         return isEmpty(request) ? null : RestJson.STRICT.readValue(request.getInputStream(), type);
     }
 
-    private static void write(ResponseEntity<?> answer, HttpServletResponse response) throws IOException {
-        Object body = answer.getBody();
+    private static void write(ResponseEntity<?> entity, HttpServletResponse response) throws IOException {
+        Object body = entity.getBody();
         byte[] bytes = body instanceof byte[] written ? written : RestJson.STRICT.writeValueAsBytes(body);
-        response.setStatus(answer.getStatusCode().value());
-        answer.getHeaders().forEach((name, values) -> values.forEach(value -> response.addHeader(name, value)));
-        if (!answer.getHeaders().containsHeader(HttpHeaders.CONTENT_TYPE)) {
+        response.setStatus(entity.getStatusCode().value());
+        entity.getHeaders().forEach((name, values) -> values.forEach(value -> response.addHeader(name, value)));
+        if (!entity.getHeaders().containsHeader(HttpHeaders.CONTENT_TYPE)) {
             response.setContentType(MediaType.APPLICATION_JSON_VALUE);
         }
         response.setContentLength(bytes.length);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Collects the validation errors of a request, so that one response can report all invalid fields. */
 public final class FieldErrors {
 
-    private static final int SHOWN = 5;
+    private static final int MAX_SHOWN = 5;
 
     private final List<FieldError> errors = new ArrayList<>();
     private ProblemType type = ProblemType.ENDPOINT_NOT_ALLOWED;
@@ -27,24 +27,24 @@ public final class FieldErrors {
     }
 
     /** Records an invalid field unless the condition holds. */
-    public void require(boolean holds, String field, String message) {
-        if (!holds) {
+    public void require(boolean condition, String field, String message) {
+        if (!condition) {
             add(field, message);
         }
     }
 
-    /** Records an error if the text has more than {@code longest} code points. */
-    void requireLength(@Nullable String text, int longest, String field) {
+    /** Records an error if the text has more than {@code max} code points. */
+    void requireLength(@Nullable String text, int max, String field) {
         int length = text == null ? 0 : text.codePointCount(0, text.length());
-        if (length > longest) {
-            add(field, "has " + length + " characters, but the maximum is " + longest);
+        if (length > max) {
+            add(field, "has " + length + " characters, but the maximum is " + max);
         }
     }
 
     /** Records an error if the duration is outside the given inclusive range. */
-    void requireBetween(Duration duration, Duration shortest, Duration longest, String field) {
-        if (duration.compareTo(shortest) < 0 || duration.compareTo(longest) > 0) {
-            add(field, "must be between " + shortest + " and " + longest);
+    void requireBetween(Duration duration, Duration min, Duration max, String field) {
+        if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
+            add(field, "must be between " + min + " and " + max);
         }
     }
 
@@ -58,11 +58,11 @@ public final class FieldErrors {
         if (url == null) {
             return;
         }
-        endpoints.refuses(url).ifPresent(refused -> {
-            if (refused.kind() == AllowedEndpoints.Refusal.NOT_A_URL) {
-                add(field, refused.sentence());
+        endpoints.refuses(url).ifPresent(rejection -> {
+            if (rejection.kind() == AllowedEndpoints.Refusal.NOT_A_URL) {
+                add(field, rejection.sentence());
             } else {
-                addForbiddenEndpoint(field, refused.sentence());
+                addForbiddenEndpoint(field, rejection.sentence());
             }
         });
     }
@@ -110,9 +110,9 @@ public final class FieldErrors {
     @Override
     public String toString() {
         return errors.stream()
-                .limit(SHOWN)
+                .limit(MAX_SHOWN)
                 .map(error -> error.field() + " " + error.message())
-                .collect(Collectors.joining("; ", "", errors.size() > SHOWN ? "; …" : ""));
+                .collect(Collectors.joining("; ", "", errors.size() > MAX_SHOWN ? "; …" : ""));
     }
 
     /**

@@ -17,17 +17,17 @@ import org.springframework.http.ResponseEntity;
  * A validated request for the leader of a group. Submitting it and building the response are separate steps, so that
  * one thread can keep all items of a batch in flight.
  *
- * @param home the number of the group
- * @param patience how long the request itself may wait at the leader
+ * @param groupNumber the number of the group
+ * @param maxWait how long the request itself may wait at the leader
  * @param timeLeft supplies the timeout for an attempt that starts now
- * @param question submits the request to the group, which this node leads
+ * @param submission submits the request to the group, which this node leads
  * @param withoutLeader supplies the response that this node can give without a leader, if there is one
  */
 record LeaderCall(
-        int home,
-        Duration patience,
+        int groupNumber,
+        Duration maxWait,
         Supplier<Duration> timeLeft,
-        Function<Group, CompletableFuture<LeaderAnswer>> question,
+        Function<Group, CompletableFuture<LeaderAnswer>> submission,
         Responder responder,
         Supplier<Optional<ResponseEntity<?>>> withoutLeader) {
 
@@ -38,19 +38,19 @@ record LeaderCall(
         /**
          * Returns the response, or empty if the request must be routed to the leader again.
          *
-         * @param answer the leader's result, or empty if it timed out
+         * @param result the leader's result, or empty if it timed out
          */
-        Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> answer, Group group);
+        Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> result, Group group);
     }
 
     /** Creates a call that only a leader can serve, and that is retried if no result arrives within the timeout. */
     static LeaderCall of(
-            int home,
+            int groupNumber,
             Duration timeout,
-            Function<Group, CompletableFuture<LeaderAnswer>> question,
+            Function<Group, CompletableFuture<LeaderAnswer>> submission,
             BiFunction<LeaderAnswer, Group, Optional<ResponseEntity<?>>> writer) {
-        Responder responder = (answer, group) -> answer.flatMap(known -> writer.apply(known, group));
-        return new LeaderCall(home, Duration.ZERO, () -> timeout, question, responder, Optional::empty);
+        Responder responder = (result, group) -> result.flatMap(known -> writer.apply(known, group));
+        return new LeaderCall(groupNumber, Duration.ZERO, () -> timeout, submission, responder, Optional::empty);
     }
 
     /**
@@ -61,10 +61,10 @@ record LeaderCall(
     ResponseEntity<?> await(LeaderRouting routing, IncomingRequest request) {
         try {
             return routing.atLeader(
-                    home,
+                    groupNumber,
                     request,
-                    patience,
-                    group -> responder.respond(LeaderAnswer.await(question.apply(group), timeLeft.get()), group));
+                    maxWait,
+                    group -> responder.respond(LeaderAnswer.await(submission.apply(group), timeLeft.get()), group));
         } catch (NoLeaderException e) {
             return withoutLeader.get().orElseThrow(() -> e);
         }

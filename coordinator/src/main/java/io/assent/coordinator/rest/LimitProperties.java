@@ -70,10 +70,10 @@ public record LimitProperties(
                 endpoint >= 1 && endpoint <= MAX_TEXT && token >= 1 && token <= MAX_TEXT,
                 "assent.limits.endpoint and assent.limits.token must be between 1 and 32,768");
         isTrue(lookups >= 1, "assent.limits.lookups must be at least 1");
-        int most = (int) ((Log.MAX_ENTRY_BYTES - ENTRY_BYTES) / (MEMBER_BYTES + 2L * endpoint + token));
+        int maxBranches = (int) ((Log.MAX_ENTRY_BYTES - ENTRY_BYTES) / (MEMBER_BYTES + 2L * endpoint + token));
         isTrue(
-                branches <= most,
-                "assent.limits.branches must be at most " + most + " while assent.limits.endpoint is " + endpoint
+                branches <= maxBranches,
+                "assent.limits.branches must be at most " + maxBranches + " while assent.limits.endpoint is " + endpoint
                         + " and assent.limits.token is " + token
                         + ", because a transaction's decision must fit in one log entry of "
                         + Log.MAX_ENTRY_BYTES + " bytes. Reduce one of the three properties");

@@ -44,9 +44,9 @@ import tools.jackson.core.JacksonException;
 final class LookupController {
 
     private static final Logger LOG = LoggerFactory.getLogger(LookupController.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(2);
     private static final String PATH = "/v1/outcomes/lookup";
-    private static final Set<String> ANSWERS = Set.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
+    private static final Set<String> VALID_OUTCOMES = Set.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
 
     private final TransactionIds ids;
     private final HostedGroups groups;
@@ -61,35 +61,35 @@ final class LookupController {
     }
 
     /** A queried branch, with both values exactly as the participant sent them. */
-    private record Question(String transaction, String branch) {
-        LookupAnswer.Item answered(Status outcome) {
+    private record BranchQuery(String transaction, String branch) {
+        LookupAnswer.Item withOutcome(Status outcome) {
             return new LookupAnswer.Item(transaction, branch, outcome.name());
         }
     }
 
     @PostMapping(PATH)
     LookupAnswer lookup(@RequestBody(required = false) @Nullable LookupRequest body, HttpServletRequest request) {
-        List<Question> questions = questions(body, Caller.of(request));
-        Map<Question, LookupAnswer.Item> outcomes = new HashMap<>();
-        SortedMap<Integer, List<Question>> open = new TreeMap<>();
-        for (Question question : questions) {
-            Optional<TransactionId> id = parse(question.transaction());
-            Status known = id.isPresent() ? provenHere(id.get(), question.branch()) : Status.PENDING;
-            outcomes.put(question, question.answered(known));
+        List<BranchQuery> queries = readQueries(body, Caller.of(request));
+        Map<BranchQuery, LookupAnswer.Item> outcomes = new HashMap<>();
+        SortedMap<Integer, List<BranchQuery>> open = new TreeMap<>();
+        for (BranchQuery query : queries) {
+            Optional<TransactionId> id = parse(query.transaction());
+            Status known = id.isPresent() ? provenLocally(id.get(), query.branch()) : Status.PENDING;
+            outcomes.put(query, query.withOutcome(known));
             if (id.isPresent() && known == Status.PENDING) {
-                open.computeIfAbsent(id.get().group(), any -> new ArrayList<>()).add(question);
+                open.computeIfAbsent(id.get().group(), any -> new ArrayList<>()).add(query);
             }
         }
         SortedSet<String> horizons = new TreeSet<>(groups.horizons());
-        open.forEach((group, rest) -> askLeader(group, rest, IncomingRequest.of(request))
-                .ifPresent(told -> {
-                    told.outcomes().forEach(item -> outcomes.put(questionOf(item), item));
-                    horizons.addAll(told.horizons());
+        open.forEach((group, rest) -> queryLeader(group, rest, IncomingRequest.of(request))
+                .ifPresent(response -> {
+                    response.outcomes().forEach(item -> outcomes.put(queryOf(item), item));
+                    horizons.addAll(response.horizons());
                 }));
-        return new LookupAnswer(questions.stream().map(outcomes::get).toList(), highest(horizons));
+        return new LookupAnswer(queries.stream().map(outcomes::get).toList(), highest(horizons));
     }
 
-    private List<Question> questions(@Nullable LookupRequest body, Caller caller) {
+    private List<BranchQuery> readQueries(@Nullable LookupRequest body, Caller caller) {
         FieldErrors errors = new FieldErrors();
         List<LookupRequest.@Nullable Item> items = body == null ? null : body.branches();
         if (items == null) {
@@ -101,7 +101,7 @@ final class LookupController {
                     "The request lists " + items.size() + " branches, but the maximum per lookup is " + limits.lookups()
                             + ". Split it into several requests.");
         }
-        List<Question> questions = new ArrayList<>(items.size());
+        List<BranchQuery> queries = new ArrayList<>(items.size());
         for (int i = 0; i < items.size(); i++) {
             LookupRequest.Item item = items.get(i);
             String transaction = item == null ? null : item.transaction();
@@ -110,12 +110,12 @@ final class LookupController {
                 String field = transaction == null ? "transaction" : "branch";
                 errors.add("branches[" + i + "]." + field, "is missing");
             } else {
-                questions.add(new Question(transaction, branch));
+                queries.add(new BranchQuery(transaction, branch));
             }
         }
         errors.throwIfAny();
-        questions.forEach(question -> caller.requireToSpeakFor(question.branch()));
-        return questions;
+        queries.forEach(query -> caller.requireToSpeakFor(query.branch()));
+        return queries;
     }
 
     private static Optional<TransactionId> parse(String text) {
@@ -126,7 +126,7 @@ final class LookupController {
         }
     }
 
-    private Status provenHere(TransactionId id, String branch) {
+    private Status provenLocally(TransactionId id, String branch) {
         if (!ids.isOfThisCluster(id)) {
             return Status.EXPIRED;
         }
@@ -148,26 +148,27 @@ final class LookupController {
      * Queries the leader of a group. Returns empty if the leader is this node, is unknown or does not respond, or if
      * its response does not match the queried branches exactly.
      */
-    private Optional<LookupAnswer> askLeader(int group, List<Question> questions, IncomingRequest request) {
+    private Optional<LookupAnswer> queryLeader(int group, List<BranchQuery> queries, IncomingRequest request) {
         List<LookupRequest.@Nullable Item> items = new ArrayList<>();
-        questions.forEach(question -> items.add(new LookupRequest.Item(question.transaction(), question.branch())));
+        queries.forEach(query -> items.add(new LookupRequest.Item(query.transaction(), query.branch())));
         IncomingRequest rest =
                 request.part(PATH, null, () -> RestJson.STRICT.writeValueAsBytes(new LookupRequest(items)));
-        return routing.askLeader(group, rest, PATIENCE)
-                .filter(answer -> answer.getStatusCode().isSameCodeAs(HttpStatus.OK))
+        return routing.askLeader(group, rest, LEADER_TIMEOUT)
+                .filter(reply -> reply.getStatusCode().isSameCodeAs(HttpStatus.OK))
                 .flatMap(this::parse)
-                .filter(told ->
-                        told.outcomes().stream().map(this::questionOf).toList().equals(questions))
-                .filter(told -> told.outcomes().stream().allMatch(item -> ANSWERS.contains(item.outcome())));
+                .filter(response ->
+                        response.outcomes().stream().map(this::queryOf).toList().equals(queries))
+                .filter(response ->
+                        response.outcomes().stream().allMatch(item -> VALID_OUTCOMES.contains(item.outcome())));
     }
 
-    private Question questionOf(LookupAnswer.Item answer) {
-        return new Question(answer.transaction(), answer.branch());
+    private BranchQuery queryOf(LookupAnswer.Item reply) {
+        return new BranchQuery(reply.transaction(), reply.branch());
     }
 
-    private Optional<LookupAnswer> parse(ResponseEntity<byte[]> answer) {
+    private Optional<LookupAnswer> parse(ResponseEntity<byte[]> reply) {
         try {
-            return Optional.ofNullable(answer.getBody())
+            return Optional.ofNullable(reply.getBody())
                     .map(body -> RestJson.STRICT.readValue(body, LookupAnswer.class));
         } catch (JacksonException e) {
             LOG.warn("Failed to parse another node's response to an outcome lookup: {}", e.getMessage());

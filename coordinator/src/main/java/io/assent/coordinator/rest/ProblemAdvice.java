@@ -17,7 +17,7 @@ final class ProblemAdvice {
 
     /** Writes no response, because the client has disconnected. */
     @ExceptionHandler
-    void gone(AsyncRequestNotUsableException e) {
+    void ignoreDisconnect(AsyncRequestNotUsableException e) {
         LOG.debug("The client disconnected before the response was written", e);
     }
 

@@ -35,7 +35,7 @@ final class ProblemResponses {
      * @param headers additional headers; modified by this method
      * @param instance the request path
      */
-    static ResponseEntity<ProblemView> answer(Problem problem, HttpHeaders headers, String instance) {
+    static ResponseEntity<ProblemView> create(Problem problem, HttpHeaders headers, String instance) {
         int status = problem.type().status();
         if (status == HttpStatus.TOO_MANY_REQUESTS.value() || status == HttpStatus.SERVICE_UNAVAILABLE.value()) {
             // Add jitter, so that rejected callers do not all retry at the same time.
@@ -53,12 +53,12 @@ final class ProblemResponses {
      */
     static ResponseEntity<ProblemView> of(Exception failure, String method, String path) {
         return switch (failure) {
-            case RefusedRequestException e -> answer(e.problem(), new HttpHeaders(), path);
+            case RefusedRequestException e -> create(e.problem(), new HttpHeaders(), path);
             case AccessRefusedException e ->
-                answer(Problem.of(e.type(), String.valueOf(e.getMessage())), new HttpHeaders(), path);
+                create(Problem.of(e.type(), String.valueOf(e.getMessage())), new HttpHeaders(), path);
             case HttpMessageNotReadableException e ->
-                answer(UnreadableBody.explain(e.getCause()), new HttpHeaders(), path);
-            case JacksonException e -> answer(UnreadableBody.explain(e), new HttpHeaders(), path);
+                create(UnreadableBody.explain(e.getCause()), new HttpHeaders(), path);
+            case JacksonException e -> create(UnreadableBody.explain(e), new HttpHeaders(), path);
             case NoLeaderException e -> noLeader(e, method.equals("GET"), path);
             case ErrorResponse e -> blank(e.getStatusCode().value(), e.getHeaders(), path);
             default -> {
@@ -76,7 +76,7 @@ final class ProblemResponses {
         String advice = read
                 ? "Retry the request on any node after the Retry-After delay, or use consistency=local to read this node's replica."
                 : "The request may or may not have taken effect. Retry the same request on any node after the Retry-After delay.";
-        return answer(Problem.of(ProblemType.NO_QUORUM, e.getMessage() + ". " + advice), headers, path);
+        return create(Problem.of(ProblemType.NO_QUORUM, e.getMessage() + ". " + advice), headers, path);
     }
 
     /**

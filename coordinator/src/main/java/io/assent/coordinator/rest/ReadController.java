@@ -37,14 +37,14 @@ import org.springframework.web.bind.annotation.RestController;
 final class ReadController {
 
     /** The timeout for querying the leader for details that the response can do without. */
-    private static final Duration SHORT = Duration.ofSeconds(1);
+    private static final Duration DETAILS_TIMEOUT = Duration.ofSeconds(1);
 
     private final TransactionIds ids;
     private final HostedGroups groups;
     private final LeaderRouting routing;
     private final BoundedWait wait;
     private final ReadProperties properties;
-    private final AnswerWriter answers;
+    private final TransactionResponses responses;
 
     ReadController(
             TransactionIds ids,
@@ -52,17 +52,17 @@ final class ReadController {
             LeaderRouting routing,
             BoundedWait wait,
             ReadProperties properties,
-            AnswerWriter answers) {
+            TransactionResponses responses) {
         this.ids = ids;
         this.groups = groups;
         this.routing = routing;
         this.wait = wait;
         this.properties = properties;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     /** A read of a group that this node hosts. */
-    private record Read(TransactionId id, ReadTerms terms, Group group, IncomingRequest request, String path) {}
+    private record Read(TransactionId id, ReadOptions options, Group group, IncomingRequest request, String path) {}
 
     @GetMapping("/v1/transactions/{id}")
     ResponseEntity<?> read(
@@ -71,14 +71,14 @@ final class ReadController {
             @RequestParam(required = false) @Nullable String minIndex,
             HttpServletRequest request) {
         TransactionId transaction = ids.read(id);
-        ReadTerms terms = ReadTerms.of(consistency, minIndex);
+        ReadOptions options = ReadOptions.of(consistency, minIndex);
         IncomingRequest incoming = IncomingRequest.of(request);
         Optional<Group> hosted = groups.group(transaction.group());
         if (hosted.isEmpty()) {
             return routing.atLeader(transaction.group(), incoming, Duration.ZERO, group -> Optional.empty());
         }
-        Read read = new Read(transaction, terms, hosted.get(), incoming, request.getRequestURI());
-        return fact(read, true).orElseGet(() -> changing(read));
+        Read read = new Read(transaction, options, hosted.get(), incoming, request.getRequestURI());
+        return finalResponse(read, true).orElseGet(() -> currentResponse(read));
     }
 
     /**
@@ -86,7 +86,7 @@ final class ReadController {
      *
      * @param complete whether to query the leader for details of the outcome that this node lacks
      */
-    private Optional<ResponseEntity<?>> fact(Read read, boolean complete) {
+    private Optional<ResponseEntity<?>> finalResponse(Read read, boolean complete) {
         if (read.group().state().founded() == null) {
             return Optional.empty(); // An empty replica does not even know the group's incarnation.
         }
@@ -94,12 +94,13 @@ final class ReadController {
         return switch (outcome.status()) {
             case COMMITTED, ABORTED -> {
                 Transaction known = read.group().show(read.id(), outcome);
-                Optional<ResponseEntity<?>> told =
-                        complete && isIncomplete(known) ? toldByLeader(read) : Optional.empty();
-                yield told.or(() -> Optional.of(show(read, HttpStatus.OK, Views.of(known))));
+                Optional<ResponseEntity<?>> fromLeader =
+                        complete && isIncomplete(known) ? queryLeader(read) : Optional.empty();
+                yield fromLeader.or(() -> Optional.of(show(read, HttpStatus.OK, Views.of(known))));
             }
-            case EXPIRED -> answers.plain(LeaderAnswer.Plain.EXPIRED, read.id(), read.group(), read.path());
-            case NEVER_ISSUED -> answers.plain(LeaderAnswer.Plain.NEVER_ISSUED, read.id(), read.group(), read.path());
+            case EXPIRED -> responses.fromPlainResult(LeaderAnswer.Plain.EXPIRED, read.id(), read.group(), read.path());
+            case NEVER_ISSUED ->
+                responses.fromPlainResult(LeaderAnswer.Plain.NEVER_ISSUED, read.id(), read.group(), read.path());
             case PENDING -> Optional.empty();
         };
     }
@@ -111,20 +112,20 @@ final class ReadController {
     }
 
     /** Returns the response of a remote leader, or empty if there is none or the consistency level is {@code LOCAL}. */
-    private Optional<ResponseEntity<?>> toldByLeader(Read read) {
-        if (read.terms().level() == ReadTerms.Level.LOCAL || read.group().isLedHere()) {
+    private Optional<ResponseEntity<?>> queryLeader(Read read) {
+        if (read.options().level() == ReadOptions.Level.LOCAL || read.group().isLedHere()) {
             return Optional.empty();
         }
-        return routing.askLeader(read.id().group(), read.request(), SHORT)
-                .filter(answer -> !answer.getStatusCode().is5xxServerError())
-                .map(answer -> answer);
+        return routing.askLeader(read.id().group(), read.request(), DETAILS_TIMEOUT)
+                .filter(response -> !response.getStatusCode().is5xxServerError())
+                .map(response -> response);
     }
 
-    private ResponseEntity<?> changing(Read read) {
-        ReadTerms.Level level = read.terms().level();
-        boolean fresh = level == ReadTerms.Level.LOCAL || isFresh(read, level);
+    private ResponseEntity<?> currentResponse(Read read) {
+        ReadOptions.Level level = read.options().level();
+        boolean fresh = level == ReadOptions.Level.LOCAL || isFresh(read, level);
         return fresh
-                ? asApplied(read)
+                ? appliedResponse(read)
                 : routing.atLeader(
                         read.id().group(), read.request(), Duration.ZERO, group -> linearizable(read, group));
     }
@@ -133,8 +134,8 @@ final class ReadController {
      * Returns whether this replica may serve a bounded read locally. A leader may have been deposed, so it confirms its
      * leadership with the other replicas instead.
      */
-    private boolean isFresh(Read read, ReadTerms.Level level) {
-        return level == ReadTerms.Level.BOUNDED
+    private boolean isFresh(Read read, ReadOptions.Level level) {
+        return level == ReadOptions.Level.BOUNDED
                 && !read.group().isLedHere()
                 && read.group().staleMillis() <= properties.bounded().toMillis();
     }
@@ -143,50 +144,50 @@ final class ReadController {
         LeaderAnswer barrier = LeaderAnswer.await(group.barrier(), wait.longest())
                 .orElseThrow(() -> new NoLeaderException(group.number(), null));
         if (barrier instanceof LeaderAnswer.Plain plain) {
-            return answers.plain(plain, read.id(), group, read.path());
+            return responses.fromPlainResult(plain, read.id(), group, read.path());
         }
-        settle(read);
-        return Optional.of(asApplied(read));
+        recoverIfOrphaned(read);
+        return Optional.of(appliedResponse(read));
     }
 
     /**
      * Triggers recovery of a PAXOS_COMMIT transaction that an earlier leader left undecided, and waits for the result
      * (Q4). The log alone does not prove its outcome. Only a linearizable read starts a ballot.
      */
-    private void settle(Read read) {
+    private void recoverIfOrphaned(Read read) {
         TransactionId id = read.id();
         Group group = read.group();
-        boolean left = read.terms().level() == ReadTerms.Level.LINEARIZABLE
+        boolean orphaned = read.options().level() == ReadOptions.Level.LINEARIZABLE
                 && id.protocol().asksAcceptors()
                 && id.birthTerm() < group.leadership().term()
                 && group.outcome(id).status() == OutcomeReader.Status.PENDING;
-        if (left) {
+        if (orphaned) {
             group.settle(id);
             wait.holds(() -> group.outcome(id).status() != OutcomeReader.Status.PENDING);
         }
     }
 
     /** Responds from the locally applied state, after waiting for it to reach the requested index. */
-    private ResponseEntity<?> asApplied(Read read) {
-        if (wait.holds(() -> read.group().appliedIndex() >= read.terms().minIndex())) {
-            return fact(read, false).orElseGet(() -> open(read));
+    private ResponseEntity<?> appliedResponse(Read read) {
+        if (wait.holds(() -> read.group().appliedIndex() >= read.options().minIndex())) {
+            return finalResponse(read, false).orElseGet(() -> undecidedResponse(read));
         }
         String detail = "This node has applied index " + read.group().appliedIndex() + " and has not yet reached index "
-                + read.terms().minIndex()
+                + read.options().minIndex()
                 + ". Retry the request after the Retry-After delay, or send it to the leader.";
-        return answers.problem(Problem.of(ProblemType.NOT_READY, detail).about(read.id()), read.group(), read.path());
+        return responses.problem(Problem.of(ProblemType.NOT_READY, detail).about(read.id()), read.group(), read.path());
     }
 
-    private ResponseEntity<?> open(Read read) {
+    private ResponseEntity<?> undecidedResponse(Read read) {
         Transaction shown = read.group().show(read.id());
         return shown == null
-                ? toldByLeader(read).orElseGet(() -> show(read, HttpStatus.ACCEPTED, Views.pending(read.id())))
+                ? queryLeader(read).orElseGet(() -> show(read, HttpStatus.ACCEPTED, Views.pending(read.id())))
                 : show(read, HttpStatus.OK, Views.of(shown));
     }
 
     private ResponseEntity<?> show(Read read, HttpStatus status, TransactionView view) {
-        HttpHeaders headers = answers.headers(read.group());
-        ReadTerms.Level level = read.terms().level();
+        HttpHeaders headers = responses.headers(read.group());
+        ReadOptions.Level level = read.options().level();
         headers.set(Headers.CONSISTENCY, level.wireName());
         @Nullable Duration staleness = staleness(read.group(), level);
         if (staleness != null) {
@@ -196,9 +197,9 @@ final class ReadController {
     }
 
     /** Returns the maximum age of the response, or {@code null} if this replica has not heard from a leader. */
-    private static @Nullable Duration staleness(Group group, ReadTerms.Level level) {
-        boolean asked = level == ReadTerms.Level.BOUNDED && group.isLedHere();
-        if (level == ReadTerms.Level.LINEARIZABLE || asked) {
+    private static @Nullable Duration staleness(Group group, ReadOptions.Level level) {
+        boolean confirmed = level == ReadOptions.Level.BOUNDED && group.isLedHere();
+        if (level == ReadOptions.Level.LINEARIZABLE || confirmed) {
             return Duration.ZERO;
         }
         Duration age = Duration.ofMillis(group.staleMillis());

@@ -25,24 +25,24 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class ResolutionController {
 
-    private static final int LONGEST_PARTICIPANT = 64;
+    private static final int MAX_PARTICIPANT_LENGTH = 64;
 
     private final TransactionIds ids;
     private final LeaderRouting routing;
     private final LimitProperties limits;
-    private final AnswerWriter answers;
+    private final TransactionResponses responses;
     private final Confirmations confirmations;
 
     ResolutionController(
             TransactionIds ids,
             LeaderRouting routing,
             LimitProperties limits,
-            AnswerWriter answers,
+            TransactionResponses responses,
             Confirmations confirmations) {
         this.ids = ids;
         this.routing = routing;
         this.limits = limits;
-        this.answers = answers;
+        this.responses = responses;
         this.confirmations = confirmations;
     }
 
@@ -63,20 +63,20 @@ final class ResolutionController {
 
     private Optional<ResponseEntity<?>> resolve(
             TransactionId transaction, Group.Resolution resolution, Group group, String path) {
-        Optional<ConfirmationView> missing = confirmations.missingFor(transaction, resolution);
-        if (missing.isPresent()) {
-            return missing.map(ResponseEntity.accepted()::body);
+        Optional<ConfirmationView> pending = confirmations.findOrRecordPending(transaction, resolution);
+        if (pending.isPresent()) {
+            return pending.map(ResponseEntity.accepted()::body);
         }
         return LeaderAnswer.await(group.resolve(transaction, resolution), limits.waitDefault())
-                .flatMap(answer -> answers.write(answer, transaction, group, path, shown -> {
-                    confirmations.used(transaction, resolution);
-                    return answers.ok(HttpStatus.OK, Views.of(shown.transaction()), group);
+                .flatMap(result -> responses.fromResult(result, transaction, group, path, shown -> {
+                    confirmations.remove(transaction, resolution);
+                    return responses.ok(HttpStatus.OK, Views.of(shown.transaction()), group);
                 }));
     }
 
     private Group.Resolution read(ResolutionRequest given, Caller caller) {
         FieldErrors errors = new FieldErrors();
-        String branch = required(given.branch(), LONGEST_PARTICIPANT, "branch", errors);
+        String branch = required(given.branch(), MAX_PARTICIPANT_LENGTH, "branch", errors);
         Outcome outcome = errors.constant(given.outcome(), Outcome.values(), "outcome");
         errors.require(given.outcome() != null, "outcome", "is missing");
         String by = operator(given.by(), caller, errors);
@@ -98,9 +98,9 @@ final class ResolutionController {
         return name;
     }
 
-    private static String required(@Nullable String text, int longest, String field, FieldErrors errors) {
+    private static String required(@Nullable String text, int maxLength, String field, FieldErrors errors) {
         errors.require(text != null && !text.isBlank(), field, "is missing");
-        errors.requireLength(text, longest, field);
+        errors.requireLength(text, maxLength, field);
         return text == null ? "" : text;
     }
 }

@@ -15,11 +15,11 @@ public final class BoundedWait {
     private static final long PAUSE_NANOS = Duration.ofMillis(25).toNanos();
 
     private final Duration longest;
-    private final Semaphore places;
+    private final Semaphore permits;
 
     BoundedWait(ClusterProperties properties) {
         longest = properties.hold();
-        places = new Semaphore(properties.maxHeld());
+        permits = new Semaphore(properties.maxHeld());
     }
 
     /**
@@ -29,21 +29,21 @@ public final class BoundedWait {
      */
     public <T> Optional<T> until(Supplier<Optional<T>> attempt) {
         Optional<T> first = attempt.get();
-        if (first.isPresent() || !places.tryAcquire()) {
+        if (first.isPresent() || !permits.tryAcquire()) {
             return first;
         }
         try {
             long end = System.nanoTime() + longest.toNanos();
             while (System.nanoTime() - end < 0 && !Thread.currentThread().isInterrupted()) {
                 LockSupport.parkNanos(PAUSE_NANOS);
-                Optional<T> answer = attempt.get();
-                if (answer.isPresent()) {
-                    return answer;
+                Optional<T> result = attempt.get();
+                if (result.isPresent()) {
+                    return result;
                 }
             }
             return Optional.empty();
         } finally {
-            places.release();
+            permits.release();
         }
     }
 

@@ -17,21 +17,21 @@ final class ClusterController {
     /** The version of the slot assignment. It is constant because the number of groups cannot change. */
     private static final long SLOTS_VERSION = 1;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(1);
 
     /** How long the merged view is cached, so that the load on other nodes does not grow with the number of callers. */
-    private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long CACHE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ClusterLayout layout;
-    private final OwnView ownView;
+    private final LocalClusterView localView;
     private final OtherNodes others;
-    private final ReentrantLock asking = new ReentrantLock();
-    private @Nullable ClusterView last;
-    private long lastAt;
+    private final ReentrantLock refreshLock = new ReentrantLock();
+    private @Nullable ClusterView cachedView;
+    private long cachedAt;
 
-    ClusterController(ClusterLayout layout, OwnView ownView, OtherNodes others) {
+    ClusterController(ClusterLayout layout, LocalClusterView localView, OtherNodes others) {
         this.layout = layout;
-        this.ownView = ownView;
+        this.localView = localView;
         this.others = others;
     }
 
@@ -40,19 +40,19 @@ final class ClusterController {
     ClusterView cluster(HttpServletRequest request) {
         IncomingRequest incoming = IncomingRequest.of(request);
         if (incoming.forwarded() || layout.isAlone()) {
-            return ownView.take();
+            return localView.snapshot();
         }
-        asking.lock();
+        refreshLock.lock();
         try {
-            if (last == null || System.nanoTime() - lastAt >= FRESH_NANOS) {
-                last = new ClusterMerge(others.ask(incoming, ClusterView.class, PATIENCE)
-                                .after(ownView.take()))
+            if (cachedView == null || System.nanoTime() - cachedAt >= CACHE_NANOS) {
+                cachedView = new ClusterMerge(others.ask(incoming, ClusterView.class, NODE_TIMEOUT)
+                                .after(localView.snapshot()))
                         .view();
-                lastAt = System.nanoTime();
+                cachedAt = System.nanoTime();
             }
-            return last;
+            return cachedView;
         } finally {
-            asking.unlock();
+            refreshLock.unlock();
         }
     }
 

@@ -27,10 +27,10 @@ record ClusterMerge(List<ClusterView> all) {
     private ClusterView.Node node(ClusterView.Node seen) {
         return all.stream()
                 .flatMap(view -> view.nodes().stream())
-                .filter(node -> node.id().equals(seen.id()) && node.state().equals(OwnView.UP))
+                .filter(node -> node.id().equals(seen.id()) && node.state().equals(LocalClusterView.UP))
                 .findFirst()
-                .map(self -> new ClusterView.Node(seen.id(), seen.url(), OwnView.UP, self.version()))
-                .orElseGet(() -> new ClusterView.Node(seen.id(), seen.url(), OwnView.DOWN, null));
+                .map(self -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.UP, self.version()))
+                .orElseGet(() -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.DOWN, null));
     }
 
     /** Merges the state of a group. The leader is taken from the view with the highest term that names one. */
@@ -56,13 +56,13 @@ record ClusterMerge(List<ClusterView> all) {
     private List<ClusterView.Replica> replicas(ClusterView.Group seen, @Nullable String leader) {
         List<ClusterView.Replica> replicas = new ArrayList<>();
         for (ClusterView.Replica replica : seen.replicas()) {
-            Optional<ClusterView.Replica> byItself = as(replica.node(), seen.id(), replica.node());
+            Optional<ClusterView.Replica> byItself = reportedBy(replica.node(), seen.id(), replica.node());
             Optional<ClusterView.Replica> byLeader =
-                    leader == null ? Optional.empty() : as(leader, seen.id(), replica.node());
+                    leader == null ? Optional.empty() : reportedBy(leader, seen.id(), replica.node());
             ClusterView.Replica best = byLeader.or(() -> byItself).orElse(replica);
             replicas.add(new ClusterView.Replica(
                     replica.node(),
-                    byItself.map(ClusterView.Replica::role).orElse(OwnView.UNKNOWN),
+                    byItself.map(ClusterView.Replica::role).orElse(LocalClusterView.UNKNOWN),
                     best.lastIndex(),
                     best.lag()));
         }
@@ -70,10 +70,10 @@ record ClusterMerge(List<ClusterView> all) {
     }
 
     /** Returns a replica as reported by the observer, or empty if the observer did not report it. */
-    private Optional<ClusterView.Replica> as(String observer, int group, String node) {
+    private Optional<ClusterView.Replica> reportedBy(String observer, int group, String node) {
         return all.stream()
                 .filter(view -> view.nodes().stream()
-                        .anyMatch(n -> n.id().equals(observer) && n.state().equals(OwnView.UP)))
+                        .anyMatch(n -> n.id().equals(observer) && n.state().equals(LocalClusterView.UP)))
                 .flatMap(view -> view.groups().stream())
                 .filter(view -> view.id() == group)
                 .flatMap(view -> view.replicas().stream())

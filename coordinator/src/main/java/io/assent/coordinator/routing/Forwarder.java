@@ -32,7 +32,7 @@ import org.springframework.stereotype.Component;
 public final class Forwarder implements DisposableBean {
 
     /** The response headers that are passed back to the caller. */
-    private static final List<String> BROUGHT_BACK = List.of(
+    private static final List<String> RESPONSE_HEADERS = List.of(
             HttpHeaders.CONTENT_TYPE,
             HttpHeaders.LOCATION,
             HttpHeaders.RETRY_AFTER,
@@ -43,17 +43,17 @@ public final class Forwarder implements DisposableBean {
             Headers.STALENESS);
 
     /** The timeout for the headers of a streaming response. */
-    private static final Duration BEGINNING = Duration.ofSeconds(5);
+    private static final Duration STREAM_HEADERS_TIMEOUT = Duration.ofSeconds(5);
 
     private final Tls tls;
     private final HttpClient client;
     private final int limit;
-    private final Semaphore places;
+    private final Semaphore permits;
 
     Forwarder(ClusterProperties properties, Tls tls) {
         this.tls = tls;
         limit = properties.maxForwarded();
-        places = new Semaphore(limit);
+        permits = new Semaphore(limit);
         client = tls.httpClient()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(properties.connectTimeout())
@@ -71,16 +71,17 @@ public final class Forwarder implements DisposableBean {
      * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
-        if (!places.tryAcquire()) {
+        if (!permits.tryAcquire()) {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
                     "This node is already forwarding the maximum of " + limit
                             + " requests. Retry the same request after the Retry-After delay, preferably on the leader.");
         }
         try {
-            return answerOf(exchange(toSend(request, url, timeout), BodyHandlers.ofByteArray(), timeout));
+            return toResponseEntity(
+                    exchange(toHttpRequest(request, url, timeout), BodyHandlers.ofByteArray(), timeout));
         } finally {
-            places.release();
+            permits.release();
         }
     }
 
@@ -92,8 +93,8 @@ public final class Forwarder implements DisposableBean {
      * @throws IOException if the node did not respond
      */
     public Stream<String> follow(IncomingRequest request, String url) throws IOException {
-        HttpResponse<Stream<String>> response =
-                exchange(toSend(request, url, BEGINNING), BodyHandlers.ofLines(), BEGINNING);
+        HttpResponse<Stream<String>> response = exchange(
+                toHttpRequest(request, url, STREAM_HEADERS_TIMEOUT), BodyHandlers.ofLines(), STREAM_HEADERS_TIMEOUT);
         return response.statusCode() == HttpStatus.OK.value()
                 ? response.body()
                 : response.body().limit(0);
@@ -120,7 +121,7 @@ public final class Forwarder implements DisposableBean {
         }
     }
 
-    private HttpRequest toSend(IncomingRequest request, String url, Duration timeout) {
+    private HttpRequest toHttpRequest(IncomingRequest request, String url, Duration timeout) {
         byte[] body = request.content().get();
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(url + request.target()))
                 .timeout(timeout)
@@ -130,9 +131,9 @@ public final class Forwarder implements DisposableBean {
         return builder.build();
     }
 
-    private static ResponseEntity<byte[]> answerOf(HttpResponse<byte[]> response) {
+    private static ResponseEntity<byte[]> toResponseEntity(HttpResponse<byte[]> response) {
         HttpHeaders headers = new HttpHeaders();
-        for (String name : BROUGHT_BACK) {
+        for (String name : RESPONSE_HEADERS) {
             Optional<String> value = response.headers().firstValue(name);
             value.ifPresent(known -> headers.set(name, known));
         }

@@ -23,7 +23,7 @@ public record IncomingRequest(
         String method, String target, SortedMap<String, String> headers, Supplier<byte[]> content, boolean forwarded) {
 
     /** The request headers that are forwarded. They include the caller's credential. */
-    private static final List<String> PASSED_ON = List.of(
+    private static final List<String> FORWARDED_HEADERS = List.of(
             HttpHeaders.CONTENT_TYPE,
             HttpHeaders.ACCEPT,
             HttpHeaders.AUTHORIZATION,
@@ -33,7 +33,7 @@ public record IncomingRequest(
     /** Captures a servlet request. Its body, if any, must have been buffered in a {@link BufferedRequest}. */
     public static IncomingRequest of(HttpServletRequest request) {
         SortedMap<String, String> headers = new TreeMap<>();
-        for (String name : PASSED_ON) {
+        for (String name : FORWARDED_HEADERS) {
             String value = request.getHeader(name);
             if (value != null) {
                 headers.put(name, value);

@@ -62,13 +62,13 @@ public final class LeaderRouting {
     /**
      * Executes a request at the leader of a group and returns the response.
      *
-     * @param patience how long the request itself may wait at the leader; added to the forwarding timeout
+     * @param maxWait how long the request itself may wait at the leader; added to the forwarding timeout
      * @throws NoLeaderException if no leader responded in time
      * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
      */
-    public ResponseEntity<?> atLeader(int group, IncomingRequest request, Duration patience, Here here) {
-        Attempt attempt = new Attempt(group, request, patience, here);
-        return wait.until(attempt::make).orElseGet(attempt::giveUp);
+    public ResponseEntity<?> atLeader(int group, IncomingRequest request, Duration maxWait, Here here) {
+        Attempt attempt = new Attempt(group, request, maxWait, here);
+        return wait.until(attempt::run).orElseGet(attempt::giveUp);
     }
 
     /**
@@ -114,22 +114,22 @@ public final class LeaderRouting {
     private final class Attempt {
         private final int group;
         private final IncomingRequest request;
-        private final Duration patience;
+        private final Duration maxWait;
         private final Here here;
-        private int asked;
-        private @Nullable ResponseEntity<byte[]> refusal;
+        private int nextReplica;
+        private @Nullable ResponseEntity<byte[]> lastUnavailable;
 
-        Attempt(int group, IncomingRequest request, Duration patience, Here here) {
+        Attempt(int group, IncomingRequest request, Duration maxWait, Here here) {
             this.group = group;
             this.request = request;
-            this.patience = patience;
+            this.maxWait = maxWait;
             this.here = here;
         }
 
         /** Returns the last 503 response from another node, or throws {@link NoLeaderException} if there was none. */
         ResponseEntity<?> giveUp() {
-            if (refusal != null) {
-                return refusal;
+            if (lastUnavailable != null) {
+                return lastUnavailable;
             }
             throw new NoLeaderException(group, leaderUrl(group).orElse(null));
         }
@@ -138,7 +138,7 @@ public final class LeaderRouting {
             return leadership.leader() != null && !layout.self().id().equals(leadership.leader());
         }
 
-        Optional<ResponseEntity<?>> make() {
+        Optional<ResponseEntity<?>> run() {
             Optional<Group> led = ledHere(group);
             if (led.isPresent()) {
                 return here.answer(led.get());
@@ -169,18 +169,18 @@ public final class LeaderRouting {
                 return Optional.of(hint);
             }
             List<String> others = layout.others(layout.groups().get(group).replicas());
-            return others.isEmpty() ? Optional.empty() : Optional.of(others.get(asked++ % others.size()));
+            return others.isEmpty() ? Optional.empty() : Optional.of(others.get(nextReplica++ % others.size()));
         }
 
         private Optional<ResponseEntity<?>> forward(String url) {
             try {
-                ResponseEntity<byte[]> answer = forwarder.forward(request, url, peerTimeout.plus(patience));
-                noteLeader(answer.getHeaders().getFirst(Headers.LEADER));
-                if (answer.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE)) {
-                    refusal = answer;
+                ResponseEntity<byte[]> response = forwarder.forward(request, url, peerTimeout.plus(maxWait));
+                rememberLeader(response.getHeaders().getFirst(Headers.LEADER));
+                if (response.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE)) {
+                    lastUnavailable = response;
                     return Optional.empty();
                 }
-                return Optional.of(answer);
+                return Optional.of(response);
             } catch (IOException e) {
                 hints.remove(group);
                 LOG.debug("No response to a forwarded request: url={} group={}", url, group, e);
@@ -191,7 +191,7 @@ public final class LeaderRouting {
         /**
          * Remembers the reported leader only if it is a configured node, because credentials will be sent to that URL.
          */
-        private void noteLeader(@Nullable String url) {
+        private void rememberLeader(@Nullable String url) {
             if (url != null && layout.others(layout.nodes()).contains(url)) {
                 hints.put(group, url);
             } else {

@@ -33,7 +33,7 @@ public final class OtherNodes implements DisposableBean {
 
     private final ClusterLayout layout;
     private final Forwarder forwarder;
-    private final ExecutorService askers = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     /**
      * The results from the other nodes, in the order of the cluster layout.
@@ -56,45 +56,45 @@ public final class OtherNodes implements DisposableBean {
     /**
      * Queries all other nodes. A forwarded request queries none, because its sender queries them itself.
      *
-     * @param form the type of the response body
-     * @param patience the timeout for each node
+     * @param type the type of the response body
+     * @param timeout the timeout for each node
      */
-    public <T> Told<T> ask(IncomingRequest request, Class<T> form, Duration patience) {
-        Map<ClusterLayout.Node, CompletableFuture<T>> asked = new LinkedHashMap<>();
+    public <T> Told<T> ask(IncomingRequest request, Class<T> type, Duration timeout) {
+        Map<ClusterLayout.Node, CompletableFuture<T>> pending = new LinkedHashMap<>();
         for (ClusterLayout.Node node : layout.nodes()) {
             String url = node.url();
             if (url != null && !node.equals(layout.self()) && !request.forwarded()) {
-                asked.put(node, CompletableFuture.supplyAsync(() -> ask(url, request, form, patience), askers));
+                pending.put(node, CompletableFuture.supplyAsync(() -> ask(url, request, type, timeout), executor));
             }
         }
-        Told<T> told = new Told<>(new LinkedHashMap<>(), new ArrayList<>());
-        asked.forEach((node, answer) -> {
+        Told<T> results = new Told<>(new LinkedHashMap<>(), new ArrayList<>());
+        pending.forEach((node, response) -> {
             try {
-                told.answers().put(node.id(), answer.join());
+                results.answers().put(node.id(), response.join());
             } catch (CompletionException e) {
                 LOG.debug("Failed to query another node: url={}", node.url(), e);
-                told.missing().add(new MissingNodeView(node.id(), trouble(e, node, patience)));
+                results.missing().add(new MissingNodeView(node.id(), describeFailure(e, node, timeout)));
             }
         });
-        return told;
+        return results;
     }
 
-    private <T> T ask(String url, IncomingRequest request, Class<T> form, Duration patience) {
+    private <T> T ask(String url, IncomingRequest request, Class<T> type, Duration timeout) {
         try {
-            ResponseEntity<byte[]> answer = forwarder.forward(request, url, patience);
-            if (!answer.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
-                throw new ResponseStatusException(answer.getStatusCode());
+            ResponseEntity<byte[]> response = forwarder.forward(request, url, timeout);
+            if (!response.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
+                throw new ResponseStatusException(response.getStatusCode());
             }
             // Avoid the strict request mapper, because a node of a later version may return additional fields.
-            return JsonMapper.shared().readValue(answer.getBody(), form);
+            return JsonMapper.shared().readValue(response.getBody(), type);
         } catch (IOException e) {
             throw new CompletionException(e);
         }
     }
 
-    private static String trouble(CompletionException failure, ClusterLayout.Node node, Duration patience) {
+    private static String describeFailure(CompletionException failure, ClusterLayout.Node node, Duration timeout) {
         return switch (failure.getCause()) {
-            case HttpTimeoutException e -> "The node did not respond within " + patience.toMillis() / 1000.0 + " s.";
+            case HttpTimeoutException e -> "The node did not respond within " + timeout.toMillis() / 1000.0 + " s.";
             case ResponseStatusException e ->
                 "The node responded with status " + e.getStatusCode().value() + ".";
             case ConnectException e -> "The node is unreachable at " + node.url() + ".";
@@ -112,6 +112,6 @@ public final class OtherNodes implements DisposableBean {
 
     @Override
     public void destroy() {
-        askers.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -30,9 +30,9 @@ final class AttentionContext {
      * Returns a function that creates the rules for a group, based on the current state of the endpoints.
      *
      * @param now the current time in epoch milliseconds
-     * @param away the nodes that have just failed to respond to this node
+     * @param unreachableNodes the nodes that have just failed to respond to this node
      */
-    Function<Group, AttentionRules> rules(long now, Set<String> away) {
+    Function<Group, AttentionRules> rules(long now, Set<String> unreachableNodes) {
         Map<String, String> obstacles = new HashMap<>();
         for (Endpoints.Endpoint endpoint : endpoints.endpoints()) {
             String obstacle = endpoint.obstacle();
@@ -40,7 +40,7 @@ final class AttentionContext {
                 obstacles.put(endpoint.url(), obstacle);
             }
         }
-        return group -> new AttentionRules(now, obstacles, replicas(group), away);
+        return group -> new AttentionRules(now, obstacles, replicas(group), unreachableNodes);
     }
 
     private List<Log.Replica> replicas(Group group) {

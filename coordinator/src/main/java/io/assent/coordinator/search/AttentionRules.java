@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 final class AttentionRules {
 
     /** The grace period for an outstanding response when a problem is known. */
-    private static final long PATIENCE_MILLIS = 5_000;
+    private static final long GRACE_MILLIS = 5_000;
 
     private final long now;
     private final Map<String, String> obstacles;
     private final List<Log.Replica> replicas;
-    private final Set<String> away;
+    private final Set<String> unreachableNodes;
 
     /**
      * Creates the rules for one evaluation of a group.
@@ -38,13 +38,13 @@ final class AttentionRules {
      * @param now the current time in epoch milliseconds
      * @param obstacles the current problems of endpoints, by URL
      * @param replicas the group's replicas as seen by this node
-     * @param away the nodes that have just failed to respond to this node
+     * @param unreachableNodes the nodes that have just failed to respond to this node
      */
-    AttentionRules(long now, Map<String, String> obstacles, List<Log.Replica> replicas, Set<String> away) {
+    AttentionRules(long now, Map<String, String> obstacles, List<Log.Replica> replicas, Set<String> unreachableNodes) {
         this.now = now;
         this.obstacles = obstacles;
         this.replicas = replicas;
-        this.away = away;
+        this.unreachableNodes = unreachableNodes;
     }
 
     /** Returns the problem of a transaction, or null if it needs no attention. */
@@ -57,8 +57,12 @@ final class AttentionRules {
             case NOBODY -> null;
             case VOTES, OUTCOME, ACKNOWLEDGEMENTS -> ofBranches(situation);
             case LOG -> ofLog(situation);
-            case ACCEPTORS -> hasWaited(situation, PATIENCE_MILLIS) ? ofAcceptors(situation) : null;
-            case LEADER -> noQuorum(situation, "has no leader", isAway(replica -> away.contains(replica.node())));
+            case ACCEPTORS -> hasWaited(situation, GRACE_MILLIS) ? ofAcceptors(situation) : null;
+            case LEADER ->
+                noQuorum(
+                        situation,
+                        "has no leader",
+                        nodesMatching(replica -> unreachableNodes.contains(replica.node())));
         };
     }
 
@@ -74,22 +78,24 @@ final class AttentionRules {
 
     private @Nullable Attention ofBranches(Situation situation) {
         boolean votes = situation.waitsFor() != Situation.Waits.ACKNOWLEDGEMENTS;
-        List<Branch> owing = owing(situation);
-        Optional<Branch> forgetful = owing.stream().filter(Branch::isForgotten).findFirst();
-        if (forgetful.isPresent()) {
-            return forgotten(situation, forgetful.get(), votes);
+        List<Branch> outstandingBranches = outstandingBranches(situation);
+        Optional<Branch> forgottenBranch =
+                outstandingBranches.stream().filter(Branch::isForgotten).findFirst();
+        if (forgottenBranch.isPresent()) {
+            return forgotten(situation, forgottenBranch.get(), votes);
         }
-        Optional<Branch> troubled =
-                owing.stream().filter(branch -> trouble(branch) != null).findFirst();
-        if (troubled.isPresent() && hasWaited(situation, PATIENCE_MILLIS)) {
-            return unanswered(situation, troubled.get(), owing.size() - 1, votes);
+        Optional<Branch> failing = outstandingBranches.stream()
+                .filter(branch -> currentError(branch) != null)
+                .findFirst();
+        if (failing.isPresent() && hasWaited(situation, GRACE_MILLIS)) {
+            return missingResponse(situation, failing.get(), outstandingBranches.size() - 1, votes);
         }
         boolean slow = votes ? isPastDeadline(situation.transaction()) : hasWaited(situation, Situation.SLOW_MILLIS);
-        return slow && !owing.isEmpty() ? slow(situation, owing.getFirst()) : null;
+        return slow && !outstandingBranches.isEmpty() ? slow(situation, outstandingBranches.getFirst()) : null;
     }
 
     /** Returns the branches whose vote or acknowledgement is outstanding. */
-    static List<Branch> owing(Situation situation) {
+    static List<Branch> outstandingBranches(Situation situation) {
         return switch (situation.waitsFor()) {
             case VOTES, OUTCOME ->
                 situation.transaction().branches().stream()
@@ -106,16 +112,16 @@ final class AttentionRules {
     }
 
     /** Returns the current problem of the branch's endpoint, or else the branch's last delivery error, or null. */
-    private @Nullable String trouble(Branch branch) {
+    private @Nullable String currentError(Branch branch) {
         String obstacle = branch.endpoint() == null ? null : obstacles.get(branch.endpoint());
         return obstacle == null ? branch.lastError() : obstacle;
     }
 
-    private Attention unanswered(Situation situation, Branch branch, int others, boolean votes) {
+    private Attention missingResponse(Situation situation, Branch branch, int others, boolean votes) {
         String also = others == 0
                 ? ""
                 : " " + others + " more " + (others == 1 ? "branch has" : "branches have") + " not responded either.";
-        String look = "Check that " + branch.participant() + " is running and that the coordinators can reach it at "
+        String check = "Check that " + branch.participant() + " is running and that the coordinators can reach it at "
                 + branch.endpoint() + ". ";
         return new Attention(
                 votes ? Code.WAITS_FOR_VOTE : Code.WAITS_FOR_ACK,
@@ -123,13 +129,13 @@ final class AttentionRules {
                 branch.participant(),
                 branch.participant()
                         + (votes ? " has not voted. " : " has not acknowledged the commit. ")
-                        + trouble(branch)
+                        + currentError(branch)
                         + also,
-                look
+                check
                         + (votes
                                 ? endOfVoting(situation)
                                 : "The coordinator retries the commit until it is acknowledged. If the participant is permanently lost, apply the outcome to its data manually. "
-                                        + resolve(situation.transaction())));
+                                        + resolutionAdvice(situation.transaction())));
     }
 
     private static String endOfVoting(Situation situation) {
@@ -159,12 +165,12 @@ final class AttentionRules {
                                 + " responded with EXPIRED: it no longer has a record of this committed transaction.",
                         "Check whether this transaction's changes are present in " + participant
                                 + " and apply any missing ones manually. Its database may have been restored to an earlier state. "
-                                + resolve(situation.transaction()));
+                                + resolutionAdvice(situation.transaction()));
     }
 
     private static Attention heuristic(Situation situation, HeuristicOutcome heuristic) {
         String participant = heuristic.participant();
-        String did = switch (heuristic.kind()) {
+        String action = switch (heuristic.kind()) {
             case COMMIT -> " committed its branch heuristically";
             case ROLLBACK -> " rolled back its branch heuristically";
             case MIXED -> " committed part of its branch and rolled back the rest";
@@ -175,13 +181,13 @@ final class AttentionRules {
                 Code.HEURISTIC,
                 transaction.decidedAt(),
                 participant,
-                participant + did + ". The transaction's outcome is " + transaction.outcome() + ".",
+                participant + action + ". The transaction's outcome is " + transaction.outcome() + ".",
                 "Compare the data of " + participant
                         + " with the outcome and correct it manually. The outcome is final and the other branches follow it. "
-                        + resolve(transaction));
+                        + resolutionAdvice(transaction));
     }
 
-    private static String resolve(Transaction transaction) {
+    private static String resolutionAdvice(Transaction transaction) {
         return "Then record the branch's actual outcome with POST /v1/transactions/" + transaction.id()
                 + "/resolution.";
     }
@@ -200,9 +206,11 @@ final class AttentionRules {
     // Coordinators
 
     private @Nullable Attention ofLog(Situation situation) {
-        List<String> silent = isAway(replica -> replica.role() == Log.Role.UNKNOWN);
-        if (hasWaited(situation, PATIENCE_MILLIS) && silent.size() * 2 >= replicas.size() && !silent.isEmpty()) {
-            return noQuorum(situation, "has no majority", silent);
+        List<String> unresponsive = nodesMatching(replica -> replica.role() == Log.Role.UNKNOWN);
+        if (hasWaited(situation, GRACE_MILLIS)
+                && unresponsive.size() * 2 >= replicas.size()
+                && !unresponsive.isEmpty()) {
+            return noQuorum(situation, "has no majority", unresponsive);
         }
         return hasWaited(situation, Situation.SLOW_MILLIS)
                 ? new Attention(
@@ -215,11 +223,11 @@ final class AttentionRules {
                 : null;
     }
 
-    private List<String> isAway(Predicate<Log.Replica> silent) {
-        return replicas.stream().filter(silent).map(Log.Replica::node).toList();
+    private List<String> nodesMatching(Predicate<Log.Replica> unresponsive) {
+        return replicas.stream().filter(unresponsive).map(Log.Replica::node).toList();
     }
 
-    private Attention noQuorum(Situation situation, String what, List<String> silent) {
+    private Attention noQuorum(Situation situation, String what, List<String> unresponsive) {
         List<String> all = replicas.stream().map(Log.Replica::node).toList();
         return new Attention(
                 Code.NO_QUORUM,
@@ -227,18 +235,19 @@ final class AttentionRules {
                 null,
                 "Group " + situation.transaction().id().group() + " " + what + ". It requires a majority of "
                         + String.join(", ", all) + ".",
-                start(silent));
+                restartAdvice(unresponsive));
     }
 
     private Attention ofAcceptors(Situation situation) {
-        List<String> silent = situation.silent().stream().map(this::nodeOf).toList();
+        List<String> unresponsive =
+                situation.silent().stream().map(this::nodeOf).toList();
         return new Attention(
                 Code.WAITS_FOR_ACCEPTORS,
                 situation.since(),
                 null,
                 "A majority of the acceptors has not responded."
-                        + (silent.isEmpty() ? "" : " No response from: " + String.join(", ", silent) + "."),
-                start(silent));
+                        + (unresponsive.isEmpty() ? "" : " No response from: " + String.join(", ", unresponsive) + "."),
+                restartAdvice(unresponsive));
     }
 
     private String nodeOf(String id) {
@@ -249,10 +258,10 @@ final class AttentionRules {
                 .orElse(id);
     }
 
-    private static String start(List<String> away) {
-        String which = away.isEmpty()
+    private static String restartAdvice(List<String> unreachableNodes) {
+        String which = unreachableNodes.isEmpty()
                 ? "Start the coordinators that GET /v1/cluster reports as DOWN"
-                : "Start " + String.join(", ", away) + " or restore network connectivity";
+                : "Start " + String.join(", ", unreachableNodes) + " or restore network connectivity";
         return which + ". No data is lost, and the transaction resumes automatically.";
     }
 }

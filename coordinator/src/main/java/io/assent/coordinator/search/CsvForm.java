@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CsvForm {
 
-    private static final String END = "\r\n";
+    private static final String LINE_END = "\r\n";
 
     /**
      * Matches the positions that need an apostrophe. A spreadsheet that splits at semicolons or tabs ignores the quotes
@@ -55,7 +55,7 @@ final class CsvForm {
         Stream<String> next = Stream.ofNullable(found.next())
                 .map(cursor -> note("More results are available. Search again with cursor=" + cursor));
         return Stream.of(
-                        Stream.of(String.join(",", COLUMNS) + END),
+                        Stream.of(String.join(",", COLUMNS) + LINE_END),
                         found.transactions().stream().map(CsvForm::line),
                         missing,
                         next)
@@ -64,7 +64,7 @@ final class CsvForm {
     }
 
     private static String note(String text) {
-        return ",".repeat(COLUMNS.size() - 1) + cell(text) + END;
+        return ",".repeat(COLUMNS.size() - 1) + cell(text) + LINE_END;
     }
 
     private static String line(FoundTransactionView found) {
@@ -75,7 +75,7 @@ final class CsvForm {
                 found.name(),
                 found.state(),
                 found.outcome(),
-                reason == null ? null : words(reason.code(), reason.branch(), reason.message()),
+                reason == null ? null : joinNonNull(reason.code(), reason.branch(), reason.message()),
                 found.initiator(),
                 labels == null
                         ? null
@@ -91,18 +91,18 @@ final class CsvForm {
                 null);
     }
 
-    private static String words(@Nullable String... some) {
-        StringJoiner words = new StringJoiner(" ");
-        for (String word : some) {
-            if (word != null) {
-                words.add(word);
+    private static String joinNonNull(@Nullable String... some) {
+        StringJoiner joined = new StringJoiner(" ");
+        for (String value : some) {
+            if (value != null) {
+                joined.add(value);
             }
         }
-        return words.toString();
+        return joined.toString();
     }
 
     private static String line(@Nullable String... cells) {
-        StringJoiner line = new StringJoiner(",", "", END);
+        StringJoiner line = new StringJoiner(",", "", LINE_END);
         for (String cell : cells) {
             line.add(cell(cell));
         }

@@ -28,10 +28,10 @@ import org.springframework.web.bind.annotation.RestController;
 final class LiveEventsController {
 
     /** The idle time after which a keep-alive comment is sent, so that a disconnected peer is detected. */
-    private static final Duration SILENCE = Duration.ofSeconds(3);
+    private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(3);
 
-    private static final Duration TURN = Duration.ofMillis(500);
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
     private static final String DATA = "data: ";
     private static final String TOO_SLOW =
             "event: end\ndata: {\"reason\":\"Events were dropped because the client read them too slowly\"}\n\n";
@@ -50,9 +50,9 @@ final class LiveEventsController {
 
     @GetMapping("/v1/events")
     void watch(HttpServletRequest request, HttpServletResponse response) throws IOException, InterruptedException {
-        SearchTerms terms = SearchReader.readLive(request.getParameterMap());
+        SearchCriteria criteria = SearchParameterParser.readLive(request.getParameterMap());
         IncomingRequest incoming = IncomingRequest.of(request);
-        try (LiveFeed.Watcher watcher = feed.watch(terms)) {
+        try (LiveFeed.Watcher watcher = feed.watch(criteria)) {
             if (!incoming.forwarded()) {
                 watchOthers(incoming, watcher);
             }
@@ -65,24 +65,24 @@ final class LiveEventsController {
 
     private static void write(LiveFeed.Watcher watcher, HttpServletResponse response)
             throws IOException, InterruptedException {
-        long heard = System.nanoTime();
+        long lastWrite = System.nanoTime();
         while (watcher.isOpen()) {
             String json = watcher.next(Duration.ZERO);
             if (json == null) {
                 response.flushBuffer(); // The queue is empty, so deliver what has been written.
-                json = watcher.next(TURN);
+                json = watcher.next(POLL_TIMEOUT);
             }
             if (json != null) {
                 response.getOutputStream().write((DATA + json + "\n\n").getBytes(StandardCharsets.UTF_8));
             } else if (watcher.isBehind()) {
                 response.getOutputStream().write(TOO_SLOW.getBytes(StandardCharsets.UTF_8));
                 return;
-            } else if (System.nanoTime() - heard > SILENCE.toNanos()) {
+            } else if (System.nanoTime() - lastWrite > KEEP_ALIVE_INTERVAL.toNanos()) {
                 response.getOutputStream().write(":\n\n".getBytes(StandardCharsets.UTF_8));
             } else {
                 continue;
             }
-            heard = System.nanoTime();
+            lastWrite = System.nanoTime();
         }
     }
 
@@ -102,7 +102,7 @@ final class LiveEventsController {
             } catch (IOException | UncheckedIOException e) {
                 LOG.debug("Failed to stream events from another node: url={}", url, e);
             }
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos(RECONNECT_DELAY.toNanos());
         }
     }
 }

@@ -25,17 +25,17 @@ import org.springframework.stereotype.Component;
 @Component
 final class LiveFeed implements LiveEvents {
 
-    private static final int MOST_WATCHERS = 16;
+    private static final int MAX_WATCHERS = 16;
 
     /**
      * The buffer size per subscriber, about one second of events in a busy cluster. A subscriber that falls further
      * behind is disconnected, so that it never blocks the publisher.
      */
-    private static final int MOST_WAITING = 10_000;
+    private static final int BUFFER_SIZE = 10_000;
 
     private final String node;
     private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
-    private volatile boolean ending;
+    private volatile boolean shuttingDown;
 
     LiveFeed(ClusterLayout layout) {
         this.node = layout.self().id();
@@ -49,7 +49,7 @@ final class LiveFeed implements LiveEvents {
     @Override
     public void add(Transaction transaction, List<Timeline.Event> events) {
         for (Watcher watcher : watchers) {
-            if (watcher.terms.match(transaction)) {
+            if (watcher.criteria.match(transaction)) {
                 events.forEach(event -> watcher.offer(() -> Views.json(view(transaction, event))));
             }
         }
@@ -66,14 +66,14 @@ final class LiveFeed implements LiveEvents {
      *
      * @throws RefusedRequestException if the maximum number of subscribers has been reached
      */
-    synchronized Watcher watch(SearchTerms terms) {
-        if (watchers.size() >= MOST_WATCHERS) {
+    synchronized Watcher watch(SearchCriteria criteria) {
+        if (watchers.size() >= MAX_WATCHERS) {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
-                    "This node already serves the maximum of " + MOST_WATCHERS
+                    "This node already serves the maximum of " + MAX_WATCHERS
                             + " event streams. Retry after the Retry-After delay, or use another node.");
         }
-        Watcher watcher = new Watcher(terms);
+        Watcher watcher = new Watcher(criteria);
         watchers.add(watcher);
         return watcher;
     }
@@ -81,19 +81,19 @@ final class LiveFeed implements LiveEvents {
     /** Ends all subscriptions at shutdown. The web server waits for active requests, and these would never finish. */
     @EventListener(ContextClosedEvent.class)
     void end() {
-        ending = true;
+        shuttingDown = true;
     }
 
     /** A subscription and its undelivered events. Events are serialized to JSON on the subscriber's own thread. */
     final class Watcher implements AutoCloseable {
 
-        private final SearchTerms terms;
-        private final BlockingQueue<Supplier<String>> waiting = new ArrayBlockingQueue<>(MOST_WAITING);
+        private final SearchCriteria criteria;
+        private final BlockingQueue<Supplier<String>> waiting = new ArrayBlockingQueue<>(BUFFER_SIZE);
         private volatile boolean behind;
         private volatile boolean closed;
 
-        private Watcher(SearchTerms terms) {
-            this.terms = terms;
+        private Watcher(SearchCriteria criteria) {
+            this.criteria = criteria;
         }
 
         void offer(Supplier<String> json) {
@@ -104,8 +104,8 @@ final class LiveFeed implements LiveEvents {
 
         /** Returns the next event, or null if none arrives within the timeout. */
         @Nullable
-        String next(Duration patience) throws InterruptedException {
-            Supplier<String> json = waiting.poll(patience.toMillis(), TimeUnit.MILLISECONDS);
+        String next(Duration timeout) throws InterruptedException {
+            Supplier<String> json = waiting.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
             return json == null ? null : json.get();
         }
 
@@ -115,7 +115,7 @@ final class LiveFeed implements LiveEvents {
         }
 
         boolean isOpen() {
-            return !closed && !ending;
+            return !closed && !shuttingDown;
         }
 
         @Override

@@ -51,18 +51,18 @@ final class NodeSearch {
     /**
      * Returns this node's search results.
      *
-     * @param away the nodes that have just failed to respond to this node
+     * @param unreachableNodes the nodes that have just failed to respond to this node
      * @throws io.assent.coordinator.routing.RefusedRequestException if too many searches are running
      */
-    Share find(SearchTerms terms, Set<String> away) {
-        return limiter.run(() -> new Share(
+    NodeSearchResult find(SearchCriteria criteria, Set<String> unreachableNodes) {
+        return limiter.run(() -> new NodeSearchResult(
                 groups.all().stream()
                         .filter(Group::isLedHere)
                         .map(Group::number)
                         .toList(),
-                find(terms, away, Group::isLedHere),
-                find(terms, away, this::isWithoutLeader),
-                terms.wantEnded() ? past(terms) : Share.Past.NONE));
+                find(criteria, unreachableNodes, Group::isLedHere),
+                find(criteria, unreachableNodes, this::isWithoutLeader),
+                criteria.canMatchFinished() ? searchHistory(criteria) : NodeSearchResult.Past.NONE));
     }
 
     private boolean isWithoutLeader(Group group) {
@@ -72,49 +72,50 @@ final class NodeSearch {
                 && (leader == null || leader.equals(layout.self().id()));
     }
 
-    private Share.Part find(SearchTerms terms, Set<String> away, Predicate<Group> wanted) {
-        Newest<FoundTransactionView> newest = new Newest<>(terms.limit(), terms.after());
+    private NodeSearchResult.Part find(SearchCriteria criteria, Set<String> unreachableNodes, Predicate<Group> wanted) {
+        NewestResults<FoundTransactionView> newest = new NewestResults<>(criteria.limit(), criteria.after());
         long now = clock.millis();
-        Function<Group, AttentionRules> rulesOf = context.rules(now, away);
+        Function<Group, AttentionRules> rulesOf = context.rules(now, unreachableNodes);
         for (Group group : groups.all()) {
             if (wanted.test(group)) {
                 AttentionRules rules = rulesOf.apply(group);
-                Stream<Listed> all = terms.wantEnded() ? Stream.concat(group.open(), group.ended()) : group.open();
-                all.forEach(listed -> offer(newest, listed, terms, rules::of, now));
+                Stream<Listed> all =
+                        criteria.canMatchFinished() ? Stream.concat(group.open(), group.ended()) : group.open();
+                all.forEach(listed -> offer(newest, listed, criteria, rules::of, now));
             }
         }
-        return new Share.Part(newest.newestFirst(), newest.hasMore());
+        return new NodeSearchResult.Part(newest.newestFirst(), newest.hasMore());
     }
 
     /** Searches the local history, which includes transactions that no leader holds in memory any more. */
-    private Share.Past past(SearchTerms terms) {
-        Newest<FoundTransactionView> newest = new Newest<>(terms.limit(), terms.after());
+    private NodeSearchResult.Past searchHistory(SearchCriteria criteria) {
+        NewestResults<FoundTransactionView> newest = new NewestResults<>(criteria.limit(), criteria.after());
         long now = clock.millis();
         boolean all = history.look(
-                terms.from(),
-                terms.latest(now),
-                newest::wants,
-                listed -> offer(newest, listed, terms, ended -> null, now));
-        return new Share.Past(newest.newestFirst(), newest.hasMore(), !all);
+                criteria.from(),
+                criteria.latest(now),
+                newest::canAccept,
+                listed -> offer(newest, listed, criteria, ended -> null, now));
+        return new NodeSearchResult.Past(newest.newestFirst(), newest.hasMore(), !all);
     }
 
     private static void offer(
-            Newest<FoundTransactionView> newest,
+            NewestResults<FoundTransactionView> newest,
             Listed listed,
-            SearchTerms terms,
+            SearchCriteria criteria,
             Function<Situation, @Nullable Attention> rules,
             long now) {
-        if (!terms.mayMatch(listed, now)) {
+        if (!criteria.mayMatch(listed, now)) {
             return;
         }
         newest.offer(new Position(listed.bornAt(), listed.id()), () -> {
             Situation situation = listed.situation().get();
-            if (!terms.match(situation.transaction())) {
+            if (!criteria.match(situation.transaction())) {
                 return null;
             }
             Attention attention = rules.apply(situation);
             Duration age = Duration.ofMillis(Math.max(0, now - listed.bornAt()));
-            return terms.match(attention)
+            return criteria.match(attention)
                     ? FoundTransactionView.of(
                             Views.of(situation.transaction()),
                             listed.bornAt() == 0 ? null : age.toString(),

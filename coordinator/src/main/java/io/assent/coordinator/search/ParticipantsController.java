@@ -20,26 +20,26 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class ParticipantsController {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
     private static final Comparator<Endpoint> WORST_FIRST =
             Comparator.comparing(endpoint -> EndpointState.named(endpoint.state()));
     private static final Comparator<Owed> OLDEST_FIRST =
             Comparator.comparing(Owed::since, Comparator.nullsFirst(Comparator.naturalOrder()));
 
     private final OtherNodes others;
-    private final ParticipantsHere here;
+    private final LocalParticipantIndex localIndex;
 
-    ParticipantsController(OtherNodes others, ParticipantsHere here) {
+    ParticipantsController(OtherNodes others, LocalParticipantIndex localIndex) {
         this.others = others;
-        this.here = here;
+        this.localIndex = localIndex;
     }
 
     @GetMapping("/v1/participants")
     ParticipantsView participants(HttpServletRequest request) {
-        List<Endpoint> seen = new ArrayList<>(here.show());
-        var told = others.ask(IncomingRequest.of(request), ParticipantsView.class, PATIENCE);
-        told.answers().values().forEach(view -> seen.addAll(view.participants()));
-        return new ParticipantsView(merge(seen), told.missing());
+        List<Endpoint> seen = new ArrayList<>(localIndex.list());
+        var responses = others.ask(IncomingRequest.of(request), ParticipantsView.class, NODE_TIMEOUT);
+        responses.answers().values().forEach(view -> seen.addAll(view.participants()));
+        return new ParticipantsView(merge(seen), responses.missing());
     }
 
     /** Merges the nodes' views into one entry per URL, with the worst state first. */
@@ -48,12 +48,12 @@ final class ParticipantsController {
                 .collect(Collectors.groupingBy(Endpoint::endpoint, TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(ParticipantsController::one)
+                .map(ParticipantsController::mergeViews)
                 .sorted(WORST_FIRST)
                 .toList();
     }
 
-    private static Endpoint one(List<Endpoint> views) {
+    private static Endpoint mergeViews(List<Endpoint> views) {
         Endpoint worst = views.stream().min(WORST_FIRST).orElseThrow();
         return new Endpoint(
                 worst.endpoint(),

@@ -27,46 +27,48 @@ final class SearchController {
 
     private static final MediaType CSV = new MediaType("text", "csv", StandardCharsets.UTF_8);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
 
     private final ClusterLayout layout;
     private final OtherNodes others;
-    private final NodeSearch here;
+    private final NodeSearch localSearch;
 
-    SearchController(ClusterLayout layout, OtherNodes others, NodeSearch here) {
+    SearchController(ClusterLayout layout, OtherNodes others, NodeSearch localSearch) {
         this.layout = layout;
         this.others = others;
-        this.here = here;
+        this.localSearch = localSearch;
     }
 
     @GetMapping("/v1/transactions")
     ResponseEntity<?> find(HttpServletRequest request) {
-        SearchTerms terms = SearchReader.read(request.getParameterMap());
+        SearchCriteria criteria = SearchParameterParser.read(request.getParameterMap());
         IncomingRequest incoming = IncomingRequest.of(request);
         if (incoming.forwarded()) {
-            return ResponseEntity.ok(here.find(terms, Set.of()));
+            return ResponseEntity.ok(localSearch.find(criteria, Set.of()));
         }
-        TransactionsView found = inCluster(terms, incoming.inAnyForm());
-        return wantsTable(request)
+        TransactionsView found = searchCluster(criteria, incoming.inAnyForm());
+        return acceptsCsv(request)
                 ? ResponseEntity.ok().contentType(CSV).body(CsvForm.of(found))
                 : ResponseEntity.ok(found);
     }
 
-    private static boolean wantsTable(HttpServletRequest request) {
+    private static boolean acceptsCsv(HttpServletRequest request) {
         String accepted = request.getHeader(HttpHeaders.ACCEPT);
         return accepted != null && accepted.toLowerCase(Locale.ROOT).contains("text/csv");
     }
 
     /** Searches the cluster. The result lists unreachable nodes, leaderless groups and incomplete history scans. */
-    private TransactionsView inCluster(SearchTerms terms, IncomingRequest request) {
-        var told = others.ask(request, Share.class, PATIENCE);
-        List<MissingNodeView> missing = new ArrayList<>(told.missing());
-        Set<String> away = missing.stream().map(MissingNodeView::node).collect(Collectors.toSet());
-        List<Share> shares = told.after(here.find(terms, away));
-        told.answers().forEach((node, share) -> noteCutOff(node, share, missing));
-        noteCutOff(layout.self().id(), shares.getFirst(), missing);
-        Set<Integer> led =
-                shares.stream().flatMap(share -> share.leads().stream()).collect(Collectors.toCollection(TreeSet::new));
+    private TransactionsView searchCluster(SearchCriteria criteria, IncomingRequest request) {
+        var responses = others.ask(request, NodeSearchResult.class, NODE_TIMEOUT);
+        List<MissingNodeView> missing = new ArrayList<>(responses.missing());
+        Set<String> unreachableNodes =
+                missing.stream().map(MissingNodeView::node).collect(Collectors.toSet());
+        List<NodeSearchResult> results = responses.after(localSearch.find(criteria, unreachableNodes));
+        responses.answers().forEach((node, result) -> reportIncompleteHistory(node, result, missing));
+        reportIncompleteHistory(layout.self().id(), results.getFirst(), missing);
+        Set<Integer> led = results.stream()
+                .flatMap(result -> result.leads().stream())
+                .collect(Collectors.toCollection(TreeSet::new));
         for (ClusterLayout.Group group : layout.groups()) {
             if (!led.contains(group.id())) {
                 missing.add(new MissingNodeView(
@@ -75,11 +77,11 @@ final class SearchController {
                                 + ". Only its transactions that are recorded in the log are shown."));
             }
         }
-        return merge(terms, shares, led, missing);
+        return merge(criteria, results, led, missing);
     }
 
-    private static void noteCutOff(String node, Share share, List<MissingNodeView> missing) {
-        if (share.kept().cutOff()) {
+    private static void reportIncompleteHistory(String node, NodeSearchResult result, List<MissingNodeView> missing) {
+        if (result.kept().cutOff()) {
             missing.add(
                     new MissingNodeView(
                             node,
@@ -88,29 +90,29 @@ final class SearchController {
     }
 
     private static TransactionsView merge(
-            SearchTerms terms, List<Share> shares, Set<Integer> led, List<MissingNodeView> missing) {
-        Newest<FoundTransactionView> newest = new Newest<>(terms.limit(), terms.after());
+            SearchCriteria criteria, List<NodeSearchResult> results, Set<Integer> led, List<MissingNodeView> missing) {
+        NewestResults<FoundTransactionView> newest = new NewestResults<>(criteria.limit(), criteria.after());
         boolean more = false;
-        for (Share share : shares) {
-            share.found().transactions().forEach(found -> newest.offer(Position.of(found), () -> found));
-            List<FoundTransactionView> copied = share.copied().transactions().stream()
+        for (NodeSearchResult result : results) {
+            result.found().transactions().forEach(found -> newest.offer(Position.of(found), () -> found));
+            List<FoundTransactionView> copied = result.copied().transactions().stream()
                     .filter(found -> !led.contains(found.group()))
                     .toList();
             copied.forEach(found -> newest.offer(Position.of(found), () -> found));
-            more |= share.found().more() || share.copied().more() && !copied.isEmpty();
+            more |= result.found().more() || result.copied().more() && !copied.isEmpty();
         }
         // Prefer a leader's view over the history: it is more recent, and the two may have different begin times.
         Set<String> known =
                 newest.newestFirst().stream().map(FoundTransactionView::id).collect(Collectors.toSet());
-        for (Share share : shares) {
-            share.kept().transactions().stream()
+        for (NodeSearchResult result : results) {
+            result.kept().transactions().stream()
                     .filter(found -> !known.contains(found.id()))
                     .forEach(found -> newest.offer(Position.of(found), () -> found));
-            more |= share.kept().more();
+            more |= result.kept().more();
         }
         List<FoundTransactionView> transactions = newest.newestFirst();
-        boolean goesOn = !transactions.isEmpty() && (more || newest.hasMore());
+        boolean hasNextPage = !transactions.isEmpty() && (more || newest.hasMore());
         return new TransactionsView(
-                transactions, goesOn ? Position.of(transactions.getLast()).toString() : null, missing);
+                transactions, hasNextPage ? Position.of(transactions.getLast()).toString() : null, missing);
     }
 }

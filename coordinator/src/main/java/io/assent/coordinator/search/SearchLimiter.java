@@ -11,23 +11,23 @@ import org.springframework.stereotype.Component;
 @Component
 final class SearchLimiter {
 
-    private static final int AT_ONCE = 4;
-    private static final long PATIENCE_MILLIS = 1_000;
+    private static final int MAX_CONCURRENT = 4;
+    private static final long ACQUIRE_TIMEOUT_MILLIS = 1_000;
 
-    private final Semaphore places = new Semaphore(AT_ONCE);
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
     /**
      * Runs a scan once a permit is available.
      *
      * @throws RefusedRequestException if no permit becomes available within one second
      */
-    <T> T run(Supplier<T> through) {
+    <T> T run(Supplier<T> scan) {
         try {
-            if (places.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (permits.tryAcquire(ACQUIRE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
                 try {
-                    return through.get();
+                    return scan.get();
                 } finally {
-                    places.release();
+                    permits.release();
                 }
             }
         } catch (InterruptedException e) {
@@ -35,7 +35,7 @@ final class SearchLimiter {
         }
         throw RefusedRequestException.of(
                 ProblemType.OVERLOADED,
-                "This node is already running the maximum of " + AT_ONCE
+                "This node is already running the maximum of " + MAX_CONCURRENT
                         + " searches. Retry after the Retry-After delay.");
     }
 }

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 /** When a node takes no new transactions, on the test's clock. */
 class AdmissionTest {
 
-    private static final int WHEN_BUSY = 40;
-    private static final int PLACES = 128;
+    private static final int SOFT_LIMIT = 40;
+    private static final int PERMITS = 128;
     private static final long HEAP = 64 << 20;
 
     private final AtomicLong nanos = new AtomicLong();
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    private final Admission admission = new Admission(WHEN_BUSY, HEAP, nanos::get, meters);
+    private final Admission admission = new Admission(SOFT_LIMIT, HEAP, nanos::get, meters);
     private final CompletableFuture<Boolean> participant = new CompletableFuture<>();
     private final AtomicInteger started = new AtomicInteger();
 
@@ -36,8 +36,8 @@ class AdmissionTest {
     }
 
     private void commitsWait(int count) {
-        int expected = Math.min(PLACES, started.get() + count);
-        Executor server = admission.watching(Thread::startVirtualThread);
+        int expected = Math.min(PERMITS, started.get() + count);
+        Executor server = admission.instrument(Thread::startVirtualThread);
         for (int i = 0; i < count; i++) {
             server.execute(() -> {
                 started.incrementAndGet();
@@ -50,7 +50,7 @@ class AdmissionTest {
     private void hundredRequestsQueueFor(Duration time) {
         List<Runnable> queued = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            admission.watching(queued::add).execute(() -> {});
+            admission.instrument(queued::add).execute(() -> {});
         }
         nanos.addAndGet(time.toNanos());
         queued.forEach(Runnable::run);
@@ -66,7 +66,7 @@ class AdmissionTest {
 
     @Test
     void fewCallersAreAdmittedHoweverSlowTheNodeIs() {
-        commitsWait(WHEN_BUSY);
+        commitsWait(SOFT_LIMIT);
         hundredRequestsQueueFor(Duration.ofSeconds(5));
 
         assertAdmits();
@@ -74,7 +74,7 @@ class AdmissionTest {
 
     @Test
     void aSlowParticipantAndABurstAreNoOverload() {
-        commitsWait(2 * WHEN_BUSY);
+        commitsWait(2 * SOFT_LIMIT);
         hundredRequestsQueueFor(Duration.ofMillis(50));
 
         assertAdmits();
@@ -82,7 +82,7 @@ class AdmissionTest {
 
     @Test
     void manyRequestsAndAStandingQueueAreRefusedUntilItIsGone() {
-        commitsWait(WHEN_BUSY + 1);
+        commitsWait(SOFT_LIMIT + 1);
         hundredRequestsQueueFor(Duration.ofSeconds(1));
         assertThatThrownBy(admission::admit)
                 .hasMessageContaining("41 requests are in progress and it is short of CPU time");
@@ -94,23 +94,23 @@ class AdmissionTest {
 
     @Test
     void whatTheHeapHasNoPlaceForWaitsAndIsNotLost() {
-        commitsWait(PLACES + 50);
+        commitsWait(PERMITS + 50);
         assertThatThrownBy(admission::admit).hasMessageContaining("short of heap memory");
-        assertThat(started).hasValue(PLACES);
+        assertThat(started).hasValue(PERMITS);
 
         answer();
         await().until(() -> inProgress() == 0);
-        assertThat(started).hasValue(PLACES + 50);
+        assertThat(started).hasValue(PERMITS + 50);
         assertAdmits();
     }
 
     @Test
     void aRequestThatFailsIsNotCountedAnyMore() {
-        Executor closed = admission.watching(request -> {
+        Executor closed = admission.instrument(request -> {
             throw new RejectedExecutionException();
         });
         assertThatThrownBy(() -> closed.execute(() -> {})).isInstanceOf(RejectedExecutionException.class);
-        assertThatThrownBy(() -> admission.watching(Runnable::run).execute(() -> {
+        assertThatThrownBy(() -> admission.instrument(Runnable::run).execute(() -> {
                     throw new IllegalStateException();
                 }))
                 .isInstanceOf(IllegalStateException.class);

@@ -21,19 +21,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each filter takes what it says and nothing else, and a wrong one is refused with what it may be. */
-class SearchReaderTest {
+class SearchParameterParserTest {
 
     private static final Transaction COMMITTING = transaction(State.COMMITTING, branch("bank-a", null, null));
     private static final Attention SLOW = new Attention(Code.SLOW, 0, null, "", "");
 
     /** Parameters as they stand in a URL, not encoded. */
-    private static SearchTerms read(String query) {
+    private static SearchCriteria read(String query) {
         Map<String, String[]> parameters = new LinkedHashMap<>();
         for (String part : query.split("&", -1)) {
             String[] pair = part.split("=", 2);
-            parameters.merge(pair[0], new String[] {pair[1]}, SearchReaderTest::joined);
+            parameters.merge(pair[0], new String[] {pair[1]}, SearchParameterParserTest::joined);
         }
-        return SearchReader.read(parameters);
+        return SearchParameterParser.read(parameters);
     }
 
     private static String[] joined(String[] before, String[] more) {
@@ -43,7 +43,7 @@ class SearchReaderTest {
     }
 
     private static boolean finds(String query) {
-        SearchTerms terms = read(query);
+        SearchCriteria terms = read(query);
         Listed listed = new Listed(
                 COMMITTING.id(),
                 COMMITTING.createdAt(),

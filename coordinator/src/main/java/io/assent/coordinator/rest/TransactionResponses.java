@@ -21,7 +21,7 @@ import org.springframework.stereotype.Component;
 
 /** Converts a group's results to HTTP responses, with the headers that all transaction responses carry. */
 @Component
-final class AnswerWriter {
+final class TransactionResponses {
     private static final Problem KEY_TAKEN = Problem.of(
             ProblemType.IDEMPOTENCY_CONFLICT,
             "The Idempotency-Key was already used to begin a transaction with a different request body. Use a new key for each new transaction.");
@@ -35,7 +35,7 @@ final class AnswerWriter {
     private final LeaderRouting routing;
     private final LimitProperties limits;
 
-    AnswerWriter(LeaderRouting routing, LimitProperties limits) {
+    TransactionResponses(LeaderRouting routing, LimitProperties limits) {
         this.routing = routing;
         this.limits = limits;
     }
@@ -59,40 +59,41 @@ final class AnswerWriter {
 
     /** Creates an error response about a transaction. */
     ResponseEntity<ProblemView> problem(Problem problem, Group group, String path) {
-        return ProblemResponses.answer(problem, headers(group), path);
+        return ProblemResponses.create(problem, headers(group), path);
     }
 
     /**
      * Converts a leader's result to a response.
      *
      * @param id the requested transaction, or {@code null} for a begin request
-     * @param granted creates the response if the request succeeded
+     * @param onSuccess creates the response if the request succeeded
      * @return the response, or empty if the leader changed and the request must be retried
      */
-    Optional<ResponseEntity<?>> write(
-            LeaderAnswer answer,
+    Optional<ResponseEntity<?>> fromResult(
+            LeaderAnswer result,
             @Nullable TransactionId id,
             Group group,
             String path,
-            Function<LeaderAnswer.Shown, ResponseEntity<?>> granted) {
-        return switch (answer) {
-            case LeaderAnswer.Shown shown -> Optional.of(granted.apply(shown));
-            case LeaderAnswer.Plain plain -> plain(plain, id, group, path);
+            Function<LeaderAnswer.Shown, ResponseEntity<?>> onSuccess) {
+        return switch (result) {
+            case LeaderAnswer.Shown shown -> Optional.of(onSuccess.apply(shown));
+            case LeaderAnswer.Plain plain -> fromPlainResult(plain, id, group, path);
             case LeaderAnswer.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
-            case LeaderAnswer.Refused(var why, var transaction) ->
-                Optional.of(problem(problemOf(why, transaction).about(transaction.id()), group, path));
+            case LeaderAnswer.Refused(var refusal, var transaction) ->
+                Optional.of(problem(problemOf(refusal, transaction).about(transaction.id()), group, path));
             case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
         };
     }
 
     /** Converts a result that contains no transaction. Returns empty if the leader changed. */
-    Optional<ResponseEntity<?>> plain(LeaderAnswer.Plain answer, @Nullable TransactionId id, Group group, String path) {
-        return Optional.ofNullable(problemOf(answer, id))
+    Optional<ResponseEntity<?>> fromPlainResult(
+            LeaderAnswer.Plain result, @Nullable TransactionId id, Group group, String path) {
+        return Optional.ofNullable(problemOf(result, id))
                 .map(problem -> problem(id == null ? problem : problem.about(id), group, path));
     }
 
-    private @Nullable Problem problemOf(LeaderAnswer.Plain answer, @Nullable TransactionId id) {
-        return switch (answer) {
+    private @Nullable Problem problemOf(LeaderAnswer.Plain result, @Nullable TransactionId id) {
+        return switch (result) {
             case LEADER_CHANGED -> null;
             case OVERLOADED ->
                 Problem.of(
@@ -117,15 +118,15 @@ final class AnswerWriter {
     }
 
     private static Problem expired(@Nullable TransactionId id) {
-        String which = id == null ? "The transaction for this Idempotency-Key" : "The transaction";
+        String subject = id == null ? "The transaction for this Idempotency-Key" : "The transaction";
         return Problem.of(
                 ProblemType.EXPIRED,
-                which
+                subject
                         + " is older than the retention period or began before the cluster was restored, so its outcome is unknown. Do not assume an outcome. Contact an operator.");
     }
 
-    private static Problem problemOf(RequestRefusal why, Transaction transaction) {
-        return switch (why) {
+    private static Problem problemOf(RequestRefusal refusal, Transaction transaction) {
+        return switch (refusal) {
             case ADOPTING ->
                 Problem.of(
                         ProblemType.NOT_READY,
@@ -168,12 +169,13 @@ final class AnswerWriter {
     }
 
     /** Creates the response to a commit or abort request. Status 202 always means that the outcome is not yet known. */
-    ResponseEntity<?> outcome(Outcome wanted, Transaction transaction, Group group, String path) {
-        if (transaction.outcome() == null || transaction.outcome() == wanted) {
+    ResponseEntity<?> fromOutcome(Outcome requested, Transaction transaction, Group group, String path) {
+        if (transaction.outcome() == null || transaction.outcome() == requested) {
             return ok(
                     transaction.outcome() == null ? HttpStatus.ACCEPTED : HttpStatus.OK, Views.of(transaction), group);
         }
-        Problem other = wanted == Outcome.ABORTED ? ALREADY_COMMITTED : ABORTED.because(Views.of(transaction.reason()));
+        Problem other =
+                requested == Outcome.ABORTED ? ALREADY_COMMITTED : ABORTED.because(Views.of(transaction.reason()));
         return problem(other.about(transaction.id()), group, path);
     }
 }

@@ -9,14 +9,14 @@ import org.springframework.stereotype.Component;
 
 /** Terminates the process with a graceful shutdown, and halts the JVM if that takes longer than 15 seconds. */
 @Component
-final class OrderlyEnd implements ProcessEnd {
+final class GracefulProcessEnd implements ProcessEnd {
 
-    private static final Logger LOG = LoggerFactory.getLogger(OrderlyEnd.class);
+    private static final Logger LOG = LoggerFactory.getLogger(GracefulProcessEnd.class);
 
     /** The exit status, {@code EX_SOFTWARE} in {@code sysexits.h}. */
-    private static final int STATUS = 70;
+    private static final int EXIT_STATUS = 70;
 
-    private static final Duration ORDERLY = Duration.ofSeconds(15);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
 
     private final AtomicBoolean ending = new AtomicBoolean();
 
@@ -24,17 +24,17 @@ final class OrderlyEnd implements ProcessEnd {
     public void because(String reason, @Nullable Throwable cause) {
         if (ending.compareAndSet(false, true)) {
             LOG.error("Shutting down after a fatal error: {}", reason, cause);
-            Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> System.exit(STATUS));
+            Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> System.exit(EXIT_STATUS));
             Thread.ofPlatform().daemon().name("assent-halt").start(() -> haltUnlessEnded(exit));
         }
     }
 
     private static void haltUnlessEnded(Thread exit) {
         try {
-            exit.join(ORDERLY);
+            exit.join(SHUTDOWN_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Runtime.getRuntime().halt(STATUS);
+        Runtime.getRuntime().halt(EXIT_STATUS);
     }
 }

@@ -14,7 +14,7 @@ import org.springframework.stereotype.Component;
 
 /** Builds a view of the cluster from this node's local state, without contacting other nodes. */
 @Component
-final class OwnView {
+final class LocalClusterView {
 
     static final String UP = "UP";
     static final String DOWN = "DOWN";
@@ -26,7 +26,7 @@ final class OwnView {
     private final VoteProperties votes;
     private final @Nullable String version;
 
-    OwnView(ClusterLayout layout, Logs logs, OwnUrl ownUrl, VoteProperties votes, Environment environment) {
+    LocalClusterView(ClusterLayout layout, Logs logs, OwnUrl ownUrl, VoteProperties votes, Environment environment) {
         this.layout = layout;
         this.logs = logs;
         this.ownUrl = ownUrl;
@@ -34,7 +34,7 @@ final class OwnView {
         this.version = environment.getProperty("spring.application.version");
     }
 
-    ClusterView take() {
+    ClusterView snapshot() {
         List<ClusterView.Node> nodes = new ArrayList<>();
         for (ClusterLayout.Node node : layout.nodes()) {
             nodes.add(

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An empty value counts as absent. An unknown parameter is rejected, because silently ignoring a misspelled filter
  * would return misleading results.
  */
-final class SearchReader {
+final class SearchParameterParser {
 
     /** The value of the {@code attention} filter that matches every kind of problem. */
     static final String ANY = "ANY";
@@ -56,7 +56,7 @@ final class SearchReader {
     private final List<String> known;
     private final FieldErrors errors = new FieldErrors();
 
-    private SearchReader(Map<String, String[]> given, List<String> known) {
+    private SearchParameterParser(Map<String, String[]> given, List<String> known) {
         this.given = given;
         this.known = known;
     }
@@ -66,30 +66,30 @@ final class SearchReader {
      *
      * @throws RuntimeException if a parameter is invalid; results in a 400 response
      */
-    static SearchTerms read(Map<String, String[]> parameters) {
-        return new SearchReader(parameters, KNOWN).read();
+    static SearchCriteria read(Map<String, String[]> parameters) {
+        return new SearchParameterParser(parameters, KNOWN).read();
     }
 
     /** Parses the parameters of the live event stream, which supports fewer filters. */
-    static SearchTerms readLive(Map<String, String[]> parameters) {
-        return new SearchReader(parameters, LIVE).read();
+    static SearchCriteria readLive(Map<String, String[]> parameters) {
+        return new SearchParameterParser(parameters, LIVE).read();
     }
 
-    private SearchTerms read() {
+    private SearchCriteria read() {
         given.keySet().stream()
                 .filter(name -> !known.contains(name))
                 .sorted()
                 .forEach(name -> errors.add(
                         name.length() > 64 ? "(long name)" : name,
                         "is not a supported filter; use one of " + String.join(", ", known)));
-        SearchTerms terms = new SearchTerms(
+        SearchCriteria criteria = new SearchCriteria(
                 constant("state", Transaction.State.class),
                 constant("outcome", Outcome.class),
                 attention(),
                 constant("protocol", Protocol.class),
-                one("participant"),
-                one("name"),
-                one("initiator"),
+                singleValue("participant"),
+                singleValue("name"),
+                singleValue("initiator"),
                 labels(),
                 instant("from", 0),
                 instant("to", Long.MAX_VALUE),
@@ -97,27 +97,27 @@ final class SearchReader {
                 limit(),
                 cursor());
         errors.throwIfAny();
-        return terms;
+        return criteria;
     }
 
-    private List<String> all(String field) {
+    private List<String> allValues(String field) {
         return Arrays.stream(given.getOrDefault(field, new String[0]))
                 .filter(value -> !value.isEmpty())
                 .toList();
     }
 
-    private @Nullable String one(String field) {
-        List<String> values = all(field);
+    private @Nullable String singleValue(String field) {
+        List<String> values = allValues(field);
         errors.require(values.size() <= 1, field, "is specified " + values.size() + " times, but is allowed only once");
         return values.isEmpty() ? null : values.getFirst();
     }
 
     private <E extends Enum<E>> @Nullable E constant(String field, Class<E> names) {
-        return errors.constant(one(field), names.getEnumConstants(), field);
+        return errors.constant(singleValue(field), names.getEnumConstants(), field);
     }
 
     private @Nullable Set<Attention.Code> attention() {
-        String text = one("attention");
+        String text = singleValue("attention");
         if (text == null || text.equalsIgnoreCase(ANY)) {
             return text == null ? null : EnumSet.allOf(Attention.Code.class);
         }
@@ -136,7 +136,7 @@ final class SearchReader {
 
     private Map<String, String> labels() {
         Map<String, String> labels = new TreeMap<>();
-        for (String text : all(LABEL)) {
+        for (String text : allValues(LABEL)) {
             int colon = text.indexOf(':');
             errors.require(colon > 0, LABEL, "must have the form key:value, for example order:17");
             if (colon > 0) {
@@ -147,18 +147,18 @@ final class SearchReader {
         return labels;
     }
 
-    private long instant(String field, long otherwise) {
-        String text = one(field);
+    private long instant(String field, long fallback) {
+        String text = singleValue(field);
         try {
-            return text == null ? otherwise : Instant.parse(text).toEpochMilli();
+            return text == null ? fallback : Instant.parse(text).toEpochMilli();
         } catch (DateTimeException | ArithmeticException e) {
             errors.add(field, "must be an instant such as 2026-01-31T12:00:00Z");
-            return otherwise;
+            return fallback;
         }
     }
 
     private long olderThan() {
-        Duration age = errors.duration(one("olderThan"), Duration.ZERO, "olderThan");
+        Duration age = errors.duration(singleValue("olderThan"), Duration.ZERO, "olderThan");
         errors.require(!age.isNegative(), "olderThan", "must not be negative");
         try {
             return age.toMillis();
@@ -169,7 +169,7 @@ final class SearchReader {
     }
 
     private int limit() {
-        String text = one("limit");
+        String text = singleValue("limit");
         if (text == null) {
             return DEFAULT_LIMIT;
         }
@@ -179,7 +179,7 @@ final class SearchReader {
     }
 
     private @Nullable Position cursor() {
-        String text = one("cursor");
+        String text = singleValue("cursor");
         Position position = text == null ? null : Position.parse(text).orElse(null);
         errors.require(
                 text == null || position != null, "cursor", "must be the value of \"next\" from a previous response");

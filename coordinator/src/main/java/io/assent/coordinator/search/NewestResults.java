@@ -12,23 +12,23 @@ import org.jspecify.annotations.Nullable;
  * Collects the newest matching items, up to a limit. Items that are too old to qualify are not evaluated, which keeps a
  * scan of a hundred thousand transactions cheap.
  */
-final class Newest<T> {
+final class NewestResults<T> {
 
     private final int limit;
     private final @Nullable Position after;
-    private final PriorityQueue<Kept<T>> oldestFirst = new PriorityQueue<>(
-            Comparator.comparing((Kept<T> kept) -> kept.position()).reversed());
+    private final PriorityQueue<Entry<T>> oldestFirst = new PriorityQueue<>(
+            Comparator.comparing((Entry<T> entry) -> entry.position()).reversed());
     private final Set<Position> known = new HashSet<>();
     private boolean more;
 
-    private record Kept<T>(Position position, T thing) {}
+    private record Entry<T>(Position position, T item) {}
 
     /**
      * Creates an empty collector.
      *
      * @param after the cursor after which items qualify, or null to start with the newest
      */
-    Newest(int limit, @Nullable Position after) {
+    NewestResults(int limit, @Nullable Position after) {
         this.limit = limit;
         this.after = after;
     }
@@ -36,19 +36,19 @@ final class Newest<T> {
     /**
      * Offers an item, and evaluates it only if its position qualifies and is not already in the result.
      *
-     * @param look supplies the item, or null if it does not match
+     * @param evaluator supplies the item, or null if it does not match
      */
-    void offer(Position position, Supplier<@Nullable T> look) {
-        boolean counts = after == null || position.compareTo(after) > 0;
+    void offer(Position position, Supplier<@Nullable T> evaluator) {
+        boolean afterCursor = after == null || position.compareTo(after) > 0;
         boolean tooOld = more && position.compareTo(oldestFirst.element().position()) > 0;
-        if (!counts || tooOld || known.contains(position)) {
+        if (!afterCursor || tooOld || known.contains(position)) {
             return;
         }
-        T thing = look.get();
-        if (thing == null) {
+        T item = evaluator.get();
+        if (item == null) {
             return;
         }
-        oldestFirst.add(new Kept<>(position, thing));
+        oldestFirst.add(new Entry<>(position, item));
         known.add(position);
         if (oldestFirst.size() > limit) {
             more = true;
@@ -57,7 +57,7 @@ final class Newest<T> {
     }
 
     /** Returns whether an item with this begin time could still enter the result or show that there are more. */
-    boolean wants(long bornAt) {
+    boolean canAccept(long bornAt) {
         return !more || bornAt >= oldestFirst.element().position().bornAt();
     }
 
@@ -69,8 +69,8 @@ final class Newest<T> {
     /** Returns the collected items, newest first. */
     List<T> newestFirst() {
         return oldestFirst.stream()
-                .sorted(Comparator.comparing(Kept::position))
-                .map(Kept::thing)
+                .sorted(Comparator.comparing(Entry::position))
+                .map(Entry::item)
                 .toList();
     }
 }

@@ -12,7 +12,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Page by page everything comes once, newest first, in whatever order it is looked through. */
-class NewestTest {
+class NewestResultsTest {
 
     /** Two in each millisecond. */
     private static List<Position> positions(int count) {
@@ -28,7 +28,7 @@ class NewestTest {
         Collections.shuffle(all, new Random(4711));
 
         List<Position> seen = new ArrayList<>();
-        Newest<Position> page = new Newest<>(100, null);
+        NewestResults<Position> page = new NewestResults<>(100, null);
         for (int pages = 1; ; pages++) {
             for (Position position : all) {
                 page.offer(position, () -> position);
@@ -39,7 +39,7 @@ class NewestTest {
             if (!page.hasMore()) {
                 break;
             }
-            page = new Newest<>(100, seen.getLast());
+            page = new NewestResults<>(100, seen.getLast());
         }
 
         assertThat(seen).isEqualTo(expected);
@@ -48,7 +48,7 @@ class NewestTest {
     @Test
     void whatCannotBeAmongThemIsNotLookedAt() {
         AtomicInteger looks = new AtomicInteger();
-        Newest<Position> newest = new Newest<>(10, null);
+        NewestResults<Position> newest = new NewestResults<>(10, null);
 
         positions(1_000)
                 .reversed()

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param fields where the schema is used: {@code Schema.field}, {@code *.field} for that field in all other schemas, or
  *     {@code ?parameter} for a query parameter
  */
-record ApiWords(String schema, List<String> words, List<String> fields) {
+record ApiEnum(String schema, List<String> values, List<String> fields) {
 
     private static final String PROBLEM_TYPE = "ProblemType";
 
@@ -38,32 +38,32 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
             "EXPIRED",
             "SLOW");
 
-    private static final Map<String, ApiWords> BY_FIELD = byField(
-            at(names(Protocol.values()), "Protocol", "*.protocol", "*.protocols", "?protocol"),
-            at(names(Outcome.values()), "Outcome", "*.outcome", "?outcome"),
-            at(names(Vote.values()), "Vote", "*.vote"),
-            at(
-                    and(names(Transaction.State.values()), "PENDING"),
+    private static final Map<String, ApiEnum> BY_FIELD = byField(
+            define(names(Protocol.values()), "Protocol", "*.protocol", "*.protocols", "?protocol"),
+            define(names(Outcome.values()), "Outcome", "*.outcome", "?outcome"),
+            define(names(Vote.values()), "Vote", "*.vote"),
+            define(
+                    append(names(Transaction.State.values()), "PENDING"),
                     "TransactionState",
                     "TransactionView.state",
                     "FoundTransactionView.state",
                     "?state"),
-            at(names(Transaction.BranchState.values()), "BranchState", "BranchView.state"),
-            at(names(AbortReason.Code.values()), "AbortCode", "ReasonView.code"),
-            at(ATTENTION_CODES, "AttentionCode", "AttentionView.code"),
-            at(and(ATTENTION_CODES, "ANY"), "AttentionFilter", "?attention"),
-            at(names(Timeline.Type.values()), "EventType", "EventView.type"),
-            at(names(HeuristicKind.values()), "HeuristicKind", "HeuristicView.kind"),
-            at(List.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED"), "BranchOutcome", "LookupAnswerItem.outcome"),
-            at(List.of("COMPLETION", "DECISION"), "Awaited", "CommitRequest.await"),
-            at(List.of("linearizable", "bounded", "local"), "Consistency", "?consistency"),
-            at(List.of("accept", "ignore"), "HandedOverVotes", "ClusterView.handedOverVotes"),
-            at(List.of("UP", "DOWN", "UNKNOWN"), "NodeState", "ClusterNode.state"),
-            at(List.of("LEADER", "FOLLOWER", "CANDIDATE", "UNKNOWN"), "ReplicaRole", "ClusterReplica.role"),
-            at(List.of("UP", "SLOW", "DOWN", "UNKNOWN"), "EndpointState", "ParticipantsEndpoint.state"),
-            at(List.of("CLOSED", "HALF_OPEN", "OPEN"), "BreakerState", "ParticipantsEndpoint.breaker"),
-            at(
-                    and(
+            define(names(Transaction.BranchState.values()), "BranchState", "BranchView.state"),
+            define(names(AbortReason.Code.values()), "AbortCode", "ReasonView.code"),
+            define(ATTENTION_CODES, "AttentionCode", "AttentionView.code"),
+            define(append(ATTENTION_CODES, "ANY"), "AttentionFilter", "?attention"),
+            define(names(Timeline.Type.values()), "EventType", "EventView.type"),
+            define(names(HeuristicKind.values()), "HeuristicKind", "HeuristicView.kind"),
+            define(List.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED"), "BranchOutcome", "LookupAnswerItem.outcome"),
+            define(List.of("COMPLETION", "DECISION"), "Awaited", "CommitRequest.await"),
+            define(List.of("linearizable", "bounded", "local"), "Consistency", "?consistency"),
+            define(List.of("accept", "ignore"), "HandedOverVotes", "ClusterView.handedOverVotes"),
+            define(List.of("UP", "DOWN", "UNKNOWN"), "NodeState", "ClusterNode.state"),
+            define(List.of("LEADER", "FOLLOWER", "CANDIDATE", "UNKNOWN"), "ReplicaRole", "ClusterReplica.role"),
+            define(List.of("UP", "SLOW", "DOWN", "UNKNOWN"), "EndpointState", "ParticipantsEndpoint.state"),
+            define(List.of("CLOSED", "HALF_OPEN", "OPEN"), "BreakerState", "ParticipantsEndpoint.breaker"),
+            define(
+                    append(
                             Arrays.stream(ProblemType.values())
                                     .map(ProblemType::urn)
                                     .toList(),
@@ -71,13 +71,13 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
                     PROBLEM_TYPE,
                     "ProblemView.type"));
 
-    private static ApiWords at(List<String> words, String schema, String... fields) {
-        return new ApiWords(schema, words, List.of(fields));
+    private static ApiEnum define(List<String> values, String schema, String... fields) {
+        return new ApiEnum(schema, values, List.of(fields));
     }
 
-    private static Map<String, ApiWords> byField(ApiWords... all) {
-        Map<String, ApiWords> byField = new HashMap<>();
-        for (ApiWords set : all) {
+    private static Map<String, ApiEnum> byField(ApiEnum... all) {
+        Map<String, ApiEnum> byField = new HashMap<>();
+        for (ApiEnum set : all) {
             set.fields.forEach(field -> byField.put(field, set));
         }
         return Map.copyOf(byField);
@@ -87,21 +87,21 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
         return Arrays.stream(constants).map(Enum::name).toList();
     }
 
-    private static List<String> and(List<String> words, String more) {
-        return Stream.concat(words.stream(), Stream.of(more)).toList();
+    private static List<String> append(List<String> values, String more) {
+        return Stream.concat(values.stream(), Stream.of(more)).toList();
     }
 
     /** Returns the enum values of a field, if it has any. */
-    static Optional<ApiWords> ofField(String schema, String field) {
+    static Optional<ApiEnum> ofField(String schema, String field) {
         return Optional.ofNullable(BY_FIELD.get(schema + "." + field)).or(() -> find("*." + field));
     }
 
     /** Returns the enum values of a query parameter, if it has any. */
-    static Optional<ApiWords> ofParameter(String name) {
+    static Optional<ApiEnum> ofParameter(String name) {
         return find("?" + name);
     }
 
-    private static Optional<ApiWords> find(String field) {
+    private static Optional<ApiEnum> find(String field) {
         return Optional.ofNullable(BY_FIELD.get(field));
     }
 
@@ -114,10 +114,10 @@ record ApiWords(String schema, List<String> words, List<String> fields) {
     Schema<?> definition() {
         JsonSchema all = new JsonSchema();
         all.addType("string");
-        words.forEach(all::addEnumItemObject);
+        values.forEach(all::addEnumItemObject);
         if (schema.equals(PROBLEM_TYPE)) {
             // Code generators would otherwise derive unreadable constant names from the URNs.
-            all.addExtension("x-enum-varnames", and(names(ProblemType.values()), "BLANK"));
+            all.addExtension("x-enum-varnames", append(names(ProblemType.values()), "BLANK"));
             all.setDescription(
                     "The machine-readable problem type, or about:blank if the HTTP status fully describes the problem.");
         }

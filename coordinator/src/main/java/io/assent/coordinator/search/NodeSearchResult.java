@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     group
  * @param past the matches from its history, or null if the node runs an earlier version
  */
-record Share(
+record NodeSearchResult(
         List<Integer> leads,
         Part found,
         Part copied,

@@ -20,9 +20,9 @@ import org.springframework.stereotype.Component;
  * Values are computed on demand, and are nonzero only on a group's leader.
  */
 @Component
-final class OwedMetrics implements MeterBinder {
+final class BacklogMetrics implements MeterBinder {
     /** How long a group's counts are cached, so that reading several gauges causes only one scan. */
-    private static final long FRESH_MILLIS = 1_000;
+    private static final long CACHE_MILLIS = 1_000;
 
     private final HostedGroups groups;
     private final AttentionContext context;
@@ -30,9 +30,9 @@ final class OwedMetrics implements MeterBinder {
     private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
 
     /** The result of one scan. {@code inDoubtMillis} is the age of the oldest in-doubt transaction, or 0 if none. */
-    private record Count(long at, long inDoubtMillis, Map<Attention.Code, Integer> troubles) {}
+    private record Count(long at, long inDoubtMillis, Map<Attention.Code, Integer> attentionCounts) {}
 
-    OwedMetrics(HostedGroups groups, AttentionContext context, SteadyClock clock) {
+    BacklogMetrics(HostedGroups groups, AttentionContext context, SteadyClock clock) {
         this.groups = groups;
         this.context = context;
         this.clock = clock;
@@ -42,7 +42,7 @@ final class OwedMetrics implements MeterBinder {
     public void bindTo(MeterRegistry meters) {
         for (Group group : groups.all()) {
             String number = Integer.toString(group.number());
-            Gauge.builder("assent.branches.pending", group, OwedMetrics::pendingBranches)
+            Gauge.builder("assent.branches.pending", group, BacklogMetrics::pendingBranches)
                     .description("Branches that have not yet acknowledged a commit")
                     .tag("group", number)
                     .register(meters);
@@ -56,7 +56,7 @@ final class OwedMetrics implements MeterBinder {
                 Gauge.builder(
                                 "assent.attention",
                                 group,
-                                led -> count(led).troubles().getOrDefault(code, 0))
+                                led -> count(led).attentionCounts().getOrDefault(code, 0))
                         .description(
                                 "Transactions that need attention, as listed by GET /v1/transactions?attention=ANY")
                         .tag("group", number)
@@ -82,25 +82,25 @@ final class OwedMetrics implements MeterBinder {
         }
         return counts.compute(
                 group.number(),
-                (number, last) -> last != null && now - last.at() < FRESH_MILLIS ? last : count(group, now));
+                (number, last) -> last != null && now - last.at() < CACHE_MILLIS ? last : count(group, now));
     }
 
     private Count count(Group group, long now) {
         AttentionRules rules = context.rules(now, Set.of()).apply(group);
-        Map<Attention.Code, Integer> troubles = new EnumMap<>(Attention.Code.class);
+        Map<Attention.Code, Integer> attentionCounts = new EnumMap<>(Attention.Code.class);
         long oldest = group.open()
                 .mapToLong(listed -> {
                     Situation situation = listed.situation().get();
                     Attention attention = rules.of(situation);
                     if (attention != null) {
-                        troubles.merge(attention.code(), 1, Integer::sum);
+                        attentionCounts.merge(attention.code(), 1, Integer::sum);
                     }
                     long since = listed.bornAt() == 0 ? situation.since() : listed.bornAt();
                     return isInDoubt(situation.transaction()) && since != 0 ? since : now;
                 })
                 .min()
                 .orElse(now);
-        return new Count(now, Math.max(0, now - oldest), troubles);
+        return new Count(now, Math.max(0, now - oldest), attentionCounts);
     }
 
     /** Returns whether a branch is prepared, or has been asked to prepare, and has not acknowledged the outcome. */

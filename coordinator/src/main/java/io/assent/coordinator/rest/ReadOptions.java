@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param level the consistency level
  * @param minIndex the minimum log index that the response must reflect, or 0 for any
  */
-record ReadTerms(Level level, long minIndex) {
+record ReadOptions(Level level, long minIndex) {
 
     /** A consistency level. A final outcome satisfies every level. */
     enum Level {
@@ -34,7 +34,7 @@ record ReadTerms(Level level, long minIndex) {
      *
      * @throws RefusedRequestException if a parameter is invalid
      */
-    static ReadTerms of(@Nullable String consistency, @Nullable String minIndex) {
+    static ReadOptions of(@Nullable String consistency, @Nullable String minIndex) {
         FieldErrors errors = new FieldErrors();
         Level level = Level.LINEARIZABLE;
         if (consistency != null) {
@@ -51,6 +51,6 @@ record ReadTerms(Level level, long minIndex) {
             index = number ? Long.parseLong(minIndex) : 0;
         }
         errors.throwIfAny();
-        return new ReadTerms(level == null ? Level.LINEARIZABLE : level, index);
+        return new ReadOptions(level == null ? Level.LINEARIZABLE : level, index);
     }
 }

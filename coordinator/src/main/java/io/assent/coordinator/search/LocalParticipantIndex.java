@@ -24,14 +24,14 @@ import org.springframework.stereotype.Component;
  * leads.
  */
 @Component
-final class ParticipantsHere {
+final class LocalParticipantIndex {
 
     private final ClusterLayout layout;
     private final HostedGroups groups;
     private final Endpoints endpoints;
     private final SearchLimiter limiter;
 
-    ParticipantsHere(ClusterLayout layout, HostedGroups groups, Endpoints endpoints, SearchLimiter limiter) {
+    LocalParticipantIndex(ClusterLayout layout, HostedGroups groups, Endpoints endpoints, SearchLimiter limiter) {
         this.layout = layout;
         this.groups = groups;
         this.endpoints = endpoints;
@@ -44,10 +44,10 @@ final class ParticipantsHere {
         private @Nullable Position oldest;
         private @Nullable String branch;
 
-        void add(Transaction.Branch enlisted, boolean owes, Listed listed) {
+        void add(Transaction.Branch enlisted, boolean outstanding, Listed listed) {
             participants.add(enlisted.participant());
             Position position = new Position(listed.bornAt(), listed.id());
-            if (owes && (oldest == null || position.compareTo(oldest) > 0)) {
+            if (outstanding && (oldest == null || position.compareTo(oldest) > 0)) {
                 oldest = position;
                 branch = enlisted.participant();
             }
@@ -66,15 +66,15 @@ final class ParticipantsHere {
      *
      * @throws io.assent.coordinator.routing.RefusedRequestException if too many searches are running
      */
-    List<ParticipantsView.Endpoint> show() {
-        return limiter.run(this::look);
+    List<ParticipantsView.Endpoint> list() {
+        return limiter.run(this::scan);
     }
 
-    private List<ParticipantsView.Endpoint> look() {
+    private List<ParticipantsView.Endpoint> scan() {
         Map<String, Enlisted> enlisted = new TreeMap<>();
         for (Group group : groups.all()) {
             if (group.isLedHere()) {
-                group.open().forEach(listed -> note(listed, enlisted));
+                group.open().forEach(listed -> record(listed, enlisted));
             }
         }
         Map<String, Endpoints.Endpoint> used = new HashMap<>();
@@ -87,13 +87,14 @@ final class ParticipantsHere {
                 .toList();
     }
 
-    private static void note(Listed listed, Map<String, Enlisted> enlisted) {
+    private static void record(Listed listed, Map<String, Enlisted> enlisted) {
         Situation situation = listed.situation().get();
-        List<Transaction.Branch> owing = AttentionRules.owing(situation);
+        List<Transaction.Branch> outstandingBranches = AttentionRules.outstandingBranches(situation);
         for (Transaction.Branch branch : situation.transaction().branches()) {
             String url = branch.endpoint();
             if (url != null) {
-                enlisted.computeIfAbsent(url, any -> new Enlisted()).add(branch, owing.contains(branch), listed);
+                enlisted.computeIfAbsent(url, any -> new Enlisted())
+                        .add(branch, outstandingBranches.contains(branch), listed);
             }
         }
     }

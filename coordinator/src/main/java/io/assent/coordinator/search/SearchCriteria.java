@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of results
  * @param after the position at which the previous page ended
  */
-record SearchTerms(
+record SearchCriteria(
         Transaction.@Nullable State state,
         @Nullable Outcome outcome,
         @Nullable Set<Attention.Code> attention,
@@ -71,7 +71,7 @@ record SearchTerms(
     }
 
     /** Returns whether a finished transaction can match. */
-    boolean wantEnded() {
+    boolean canMatchFinished() {
         boolean ended = state == null || state == Transaction.State.COMMITTED || state == Transaction.State.ABORTED;
         return attention == null && ended;
     }
