@@ -65,8 +65,9 @@ final class EngineLifecycle implements SmartLifecycle {
         }
         running = true;
         if (singleNode) {
-            LOG.info(
-                    "Running as a single node. Acknowledged decisions are durable, but no transaction can complete while this node is down. Configure three nodes in assent.cluster.nodes to tolerate one node failure.");
+            LOG.info("Running as a single node. Acknowledged decisions are durable, but no transaction"
+                    + " can complete while this node is down. Configure three nodes in"
+                    + " assent.cluster.nodes to tolerate one node failure.");
         }
     }
 

@@ -104,7 +104,7 @@ class StartupTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--assent.delivery.allowed-hosts=10.0.0.0/99|assent.delivery.allowed-hosts cannot be read",
+                "--assent.delivery.allowed-hosts=10.0.0.0/99|assent.delivery.allowed-hosts is not valid",
                 "--assent.node.id=a b|assent.node.id must be",
                 "--assent.cluster.groups=0|assent.cluster.groups must be",
                 "--assent.cluster.nodes[0].id=n9|assent.cluster.nodes[0].url must be",

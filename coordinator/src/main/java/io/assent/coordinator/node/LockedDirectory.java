@@ -64,7 +64,8 @@ public final class LockedDirectory implements AutoCloseable {
     public static StartupRefusedException unusable(Path directory, IOException cause) {
         return new StartupRefusedException(
                 "The directory " + directory + " cannot be used: " + cause + ".",
-                "Check that the volume is mounted and that the directory's owner and permissions allow access. The location is set by assent.node.data-dir.",
+                "Check that the volume is mounted and that the directory's owner and permissions allow"
+                        + " access. The location is set by assent.node.data-dir.",
                 cause);
     }
 

@@ -10,7 +10,9 @@ public final class StartupRefusedException extends RuntimeException {
 
     /** The recommended action for a replica that may have lost its votes or promises. */
     public static final String JOIN_ANEW =
-            "Keep the other nodes running, move any remaining files out of this node's data directory, and start this node with assent.cluster.join set to the URL of another node. It then rejoins as a new replica.";
+            "Keep the other nodes running, move any remaining files out of this node's data directory,"
+                    + " and start this node with assent.cluster.join set to the URL of another node. It then"
+                    + " rejoins as a new replica.";
 
     private final String action;
 

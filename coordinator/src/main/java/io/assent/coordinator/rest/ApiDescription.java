@@ -64,15 +64,17 @@ class ApiDescription {
                         new SecurityScheme()
                                 .type(SecurityScheme.Type.HTTP)
                                 .scheme("bearer")
-                                .description(
-                                        "The value of assent.security.secret, or the secret of a client in assent.security.clients. Required if either property is set."));
+                                .description("The value of assent.security.secret, or the secret of a client"
+                                        + " in assent.security.clients. Required if either property is" + " set."));
         return new OpenAPI()
-                .info(
-                        new Info()
-                                .title("Assent coordinator")
-                                .version("1")
-                                .description(
-                                        "Coordinates transactions across services, so that all changes either commit or roll back. In requests, durations can be written as 30s or PT30S, and enum values in any letter case and with hyphens instead of underscores. Responses use ISO-8601 durations and the enum values listed here."))
+                .info(new Info()
+                        .title("Assent coordinator")
+                        .version("1")
+                        .description("Coordinates transactions across services, so that all changes"
+                                + " either commit or roll back. In requests, durations can be"
+                                + " written as 30s or PT30S, and enum values in any letter case"
+                                + " and with hyphens instead of underscores. Responses use"
+                                + " ISO-8601 durations and the enum values listed here."))
                 .servers(List.of(new Server().url("/").description("Any node of the cluster")))
                 .components(components)
                 .addSecurityItem(new SecurityRequirement().addList(SECRET));

@@ -118,8 +118,8 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
         if (schema.equals(PROBLEM_TYPE)) {
             // Code generators would otherwise derive unreadable constant names from the URNs.
             all.addExtension("x-enum-varnames", append(names(ProblemType.values()), "BLANK"));
-            all.setDescription(
-                    "The machine-readable problem type, or about:blank if the HTTP status fully describes the problem.");
+            all.setDescription("The machine-readable problem type, or about:blank if the HTTP status fully"
+                    + " describes the problem.");
         }
         return all;
     }

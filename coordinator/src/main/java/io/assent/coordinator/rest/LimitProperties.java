@@ -79,13 +79,15 @@ public record LimitProperties(
                         + Log.MAX_ENTRY_BYTES + " bytes. Reduce one of the three properties");
         isTrue(
                 labels >= 0 && labelName >= 1 && labelValue >= 0 && name >= 0 && initiator >= 0 && message >= 0,
-                "assent.limits.labels, label-value, name, initiator and message must not be negative, and assent.limits.label-name must be at least 1");
+                "assent.limits.labels, label-value, name, initiator and message must not be negative,"
+                        + " and assent.limits.label-name must be at least 1");
         isTrue(
                 timeoutMin.toMillis() >= 1
                         && timeoutMin.compareTo(timeout) <= 0
                         && timeout.compareTo(timeoutMax) <= 0
                         && timeoutMax.compareTo(Duration.ofDays(365)) <= 0,
-                "assent.limits.timeout must be between assent.limits.timeout-min (at least 1ms) and assent.limits.timeout-max (at most 365d)");
+                "assent.limits.timeout must be between assent.limits.timeout-min (at least 1ms) and"
+                        + " assent.limits.timeout-max (at most 365d)");
         isTrue(
                 !waitDefault.isNegative()
                         && waitDefault.compareTo(waitMax) <= 0

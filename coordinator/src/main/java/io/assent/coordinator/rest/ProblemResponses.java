@@ -74,8 +74,10 @@ final class ProblemResponses {
             headers.set(Headers.LEADER, e.leader());
         }
         String advice = read
-                ? "Retry the request on any node after the Retry-After delay, or use consistency=local to read this node's replica."
-                : "The request may or may not have taken effect. Retry the same request on any node after the Retry-After delay.";
+                ? "Retry the request on any node after the Retry-After delay, or use consistency=local to"
+                        + " read this node's replica."
+                : "The request may or may not have taken effect. Retry the same request on any node after"
+                        + " the Retry-After delay.";
         return create(Problem.of(ProblemType.NO_QUORUM, e.getMessage() + ". " + advice), headers, path);
     }
 
@@ -108,7 +110,9 @@ final class ProblemResponses {
                 "The Accept header must allow application/json for responses and application/problem+json for errors.";
             case 415 -> "Send the body as JSON, with Content-Type: application/json.";
             case 500 ->
-                "An internal error occurred and the request may or may not have taken effect. Check the transaction's state before you continue. A commit, an abort or a begin with an Idempotency-Key is safe to retry. See this node's log for details.";
+                "An internal error occurred and the request may or may not have taken effect. Check the"
+                        + " transaction's state before you continue. A commit, an abort or a begin with an"
+                        + " Idempotency-Key is safe to retry. See this node's log for details.";
             default -> "The request was rejected: " + title + ". Correct the request and retry.";
         };
     }

@@ -42,7 +42,7 @@ class RestJson {
     private interface AbsentWhenNull {}
 
     /** A mix-in that accepts numbers and booleans as label values. */
-    private interface ScalarLabels {
+    interface ScalarLabels {
         @JsonDeserialize(contentUsing = LabelValueDeserializer.class)
         Map<String, String> labels();
     }

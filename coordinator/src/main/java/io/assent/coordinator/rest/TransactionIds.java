@@ -41,8 +41,8 @@ public final class TransactionIds {
             throw RefusedRequestException.ofId("The transaction ID was not issued by this cluster");
         }
         if (!isOfThisCluster(id)) {
-            String detail =
-                    "The transaction ID refers to a group that does not exist in this cluster, so its outcome is unknown. Do not assume an outcome. Contact an operator.";
+            String detail = "The transaction ID refers to a group that does not exist in this cluster, so its"
+                    + " outcome is unknown. Do not assume an outcome. Contact an operator.";
             throw new RefusedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }

@@ -24,13 +24,16 @@ import org.springframework.stereotype.Component;
 final class TransactionResponses {
     private static final Problem KEY_TAKEN = Problem.of(
             ProblemType.IDEMPOTENCY_CONFLICT,
-            "The Idempotency-Key was already used to begin a transaction with a different request body. Use a new key for each new transaction.");
+            "The Idempotency-Key was already used to begin a transaction with a different request body."
+                    + " Use a new key for each new transaction.");
     private static final Problem ALREADY_COMMITTED = Problem.of(
             ProblemType.ALREADY_COMMITTED,
-            "The transaction has already committed and cannot be aborted. To undo its effects, run a compensating transaction.");
+            "The transaction has already committed and cannot be aborted. To undo its effects, run a"
+                    + " compensating transaction.");
     private static final Problem ABORTED = Problem.of(
             ProblemType.TRANSACTION_ABORTED,
-            "The transaction was aborted and none of its changes take effect. See \"reason\" for the cause. To retry the work, begin a new transaction.");
+            "The transaction was aborted and none of its changes take effect. See \"reason\" for the"
+                    + " cause. To retry the work, begin a new transaction.");
 
     private final LeaderRouting routing;
     private final LimitProperties limits;
@@ -98,20 +101,28 @@ final class TransactionResponses {
             case OVERLOADED ->
                 Problem.of(
                         ProblemType.OVERLOADED,
-                        "The group is overloaded and the request had no effect. Retry the same request after the Retry-After delay.");
+                        "The group is overloaded and the request had no effect. Retry the same request"
+                                + " after the Retry-After delay.");
             case SLOT_ELSEWHERE ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "The group does not own the hash slot of this Idempotency-Key, although this node's slot table assigns it there. Retry the same request after the Retry-After delay. If the error persists, check that assent.cluster.groups is the same on all nodes.");
+                        "The group does not own the hash slot of this Idempotency-Key, although this"
+                                + " node's slot table assigns it there. Retry the same request after the"
+                                + " Retry-After delay. If the error persists, check that assent.cluster.groups is"
+                                + " the same on all nodes.");
             case ACCEPTORS_UNKNOWN ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "PAXOS_COMMIT is unavailable until every replica of the group has been reachable at least once since the group was created. No transaction was started. Start all nodes, then retry the same request after the Retry-After delay. The other protocols need only a majority.");
+                        "PAXOS_COMMIT is unavailable until every replica of the group has been"
+                                + " reachable at least once since the group was created. No transaction was"
+                                + " started. Start all nodes, then retry the same request after the Retry-After"
+                                + " delay. The other protocols need only a majority.");
             case TOO_MANY_BRANCHES ->
                 Problem.of(
                         ProblemType.TOO_LARGE,
                         "The transaction already has the maximum of " + limits.branches()
-                                + " branches. Use fewer participants, or increase assent.limits.branches on every coordinator.");
+                                + " branches. Use fewer participants, or increase assent.limits.branches on every"
+                                + " coordinator.");
             case EXPIRED -> expired(id);
             case NEVER_ISSUED -> Problem.neverIssued();
         };
@@ -121,8 +132,8 @@ final class TransactionResponses {
         String subject = id == null ? "The transaction for this Idempotency-Key" : "The transaction";
         return Problem.of(
                 ProblemType.EXPIRED,
-                subject
-                        + " is older than the retention period or began before the cluster was restored, so its outcome is unknown. Do not assume an outcome. Contact an operator.");
+                subject + " is older than the retention period or began before the cluster was restored, so its"
+                        + " outcome is unknown. Do not assume an outcome. Contact an operator.");
     }
 
     private static Problem problemOf(RequestRefusal refusal, Transaction transaction) {
@@ -130,40 +141,51 @@ final class TransactionResponses {
             case ADOPTING ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "A new leader is taking over the transaction and the request had no effect. Retry the same request after the Retry-After delay.");
+                        "A new leader is taking over the transaction and the request had no effect."
+                                + " Retry the same request after the Retry-After delay.");
             case NOT_ACTIVE ->
                 Problem.of(
                                 ProblemType.NOT_ACTIVE,
-                                "Cannot enlist a branch because commit or abort has already been requested (the transaction is "
-                                        + transaction.state() + "). Begin a new transaction for further work.")
+                                "Cannot enlist a branch because commit or abort has already been"
+                                        + " requested (the transaction is " + transaction.state()
+                                        + "). Begin a new transaction for further work.")
                         .because(Views.of(transaction.reason()));
             case BRANCH_CONFLICT ->
                 Problem.of(
                         ProblemType.BRANCH_CONFLICT,
-                        "The participant is already enlisted in this transaction with a different endpoint or token. Enlist it with the original values, or give the other resource its own participant ID.");
+                        "The participant is already enlisted in this transaction with a different"
+                                + " endpoint or token. Enlist it with the original values, or give the other"
+                                + " resource its own participant ID.");
             case UNSUPPORTED_PROTOCOL ->
                 Problem.of(
                         ProblemType.UNSUPPORTED_PROTOCOL,
                         "The participant does not support "
                                 + transaction.id().protocol()
-                                + ". The request had no effect and the transaction remains active. Omit the participant, or begin a transaction with a protocol that it supports.");
+                                + ". The request had no effect and the transaction remains active. Omit the"
+                                + " participant, or begin a transaction with a protocol that it supports.");
             case NO_BRANCHES ->
                 Problem.of(
                         ProblemType.NO_BRANCHES,
-                        "No branches are enlisted. List the branches from the Assent-Branch response headers in \"branches\", or send \"branches\":[] to commit an empty transaction.");
+                        "No branches are enlisted. List the branches from the Assent-Branch response"
+                                + " headers in \"branches\", or send \"branches\":[] to commit an empty"
+                                + " transaction.");
             case BRANCH_MISMATCH ->
                 Problem.of(
                                 ProblemType.BRANCH_MISMATCH,
-                                "The transaction was already decided with a different set of branches and is unchanged. Only the branches listed in \"current\" have committed.")
+                                "The transaction was already decided with a different set of branches"
+                                        + " and is unchanged. Only the branches listed in \"current\" have"
+                                        + " committed.")
                         .with(Views.of(transaction));
             case ALREADY_COMMITTED -> ALREADY_COMMITTED;
             case NOTHING_TO_RESOLVE ->
                 Problem.of(
                                 ProblemType.NOTHING_TO_RESOLVE,
                                 transaction.outcome() == null
-                                        ? "A branch cannot be resolved while the transaction is undecided. Abort the transaction or wait for its outcome."
+                                        ? "A branch cannot be resolved while the transaction is"
+                                                + " undecided. Abort the transaction or wait for its outcome."
                                         : "The transaction is " + transaction.outcome()
-                                                + " and this branch needs no resolution. Check the branch name and its state in \"current\".")
+                                                + " and this branch needs no resolution. Check the branch name"
+                                                + " and its state in \"current\".")
                         .with(Views.of(transaction));
         };
     }

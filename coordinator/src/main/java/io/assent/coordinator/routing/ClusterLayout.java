@@ -65,11 +65,11 @@ public final class ClusterLayout {
         self = nodes.stream()
                 .filter(n -> n.id().equals(node.id()))
                 .findFirst()
-                .orElseThrow(
-                        () -> new InvalidConfigurationPropertyValueException(
-                                "assent.node.id",
-                                node.id(),
-                                "No entry of assent.cluster.nodes has this ID. Use the ID of a listed node, or add this node to the list."));
+                .orElseThrow(() -> new InvalidConfigurationPropertyValueException(
+                        "assent.node.id",
+                        node.id(),
+                        "No entry of assent.cluster.nodes has this ID. Use the ID of a listed"
+                                + " node, or add this node to the list."));
         groups = IntStream.range(0, cluster.groups())
                 .mapToObj(group -> place(group, cluster.replicas()))
                 .toList();
@@ -79,7 +79,8 @@ public final class ClusterLayout {
             throw new InvalidConfigurationPropertyValueException(
                     "assent.cluster.join",
                     joinedThrough,
-                    "The value must be the URL of another node in assent.cluster.nodes. This node joins the cluster through that node.");
+                    "The value must be the URL of another node in assent.cluster.nodes. This node joins"
+                            + " the cluster through that node.");
         }
     }
 

@@ -85,7 +85,8 @@ public record ClusterProperties(
                 "assent.cluster.join must be the base URL of another node in assent.cluster.nodes");
         isTrue(
                 join == null || restore == null,
-                "assent.cluster.join and assent.cluster.restore are mutually exclusive. Set restore on one node and join on the others");
+                "assent.cluster.join and assent.cluster.restore are mutually exclusive. Set restore on"
+                        + " one node and join on the others");
     }
 
     private static void checkNodes(List<Node> nodes) {

@@ -75,7 +75,8 @@ public final class Forwarder implements DisposableBean {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
                     "This node is already forwarding the maximum of " + limit
-                            + " requests. Retry the same request after the Retry-After delay, preferably on the leader.");
+                            + " requests. Retry the same request after the Retry-After delay, preferably on the"
+                            + " leader.");
         }
         try {
             return toResponseEntity(

@@ -100,7 +100,8 @@ public final class OtherNodes implements DisposableBean {
             case ConnectException e -> "The node is unreachable at " + node.url() + ".";
             case IOException e
             when Tls.isHandshakeFailure(e) ->
-                "The TLS handshake with the node failed. See the log of the node that served this request for the cause.";
+                "The TLS handshake with the node failed. See the log of the node that served this"
+                        + " request for the cause.";
             case IOException e -> "The connection to the node was lost.";
             case JacksonException e ->
                 "The node's response could not be parsed. It may be running a different version.";

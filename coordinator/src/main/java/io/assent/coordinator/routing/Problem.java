@@ -34,7 +34,8 @@ public record Problem(
     public static Problem neverIssued() {
         return of(
                 ProblemType.NOT_FOUND,
-                "The transaction ID was never issued by the leader of its term. Use the ID exactly as the begin request returned it.");
+                "The transaction ID was never issued by the leader of its term. Use the ID exactly as"
+                        + " the begin request returned it.");
     }
 
     /** Returns a copy that refers to the given transaction. */

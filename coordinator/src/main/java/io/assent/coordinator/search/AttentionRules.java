@@ -134,14 +134,16 @@ final class AttentionRules {
                 check
                         + (votes
                                 ? endOfVoting(situation)
-                                : "The coordinator retries the commit until it is acknowledged. If the participant is permanently lost, apply the outcome to its data manually. "
-                                        + resolutionAdvice(situation.transaction())));
+                                : "The coordinator retries the commit until it is acknowledged. If the"
+                                        + " participant is permanently lost, apply the outcome to its data"
+                                        + " manually. " + resolutionAdvice(situation.transaction())));
     }
 
     private static String endOfVoting(Situation situation) {
         long deadline = situation.transaction().deadline();
         return situation.waitsFor() == Situation.Waits.OUTCOME
-                ? "Only this participant knows whether the transaction committed. The coordinator retries until it responds."
+                ? "Only this participant knows whether the transaction committed. The coordinator retries"
+                        + " until it responds."
                 : "Without its vote, the transaction aborts"
                         + (deadline == 0 ? " at its deadline." : " at " + Instant.ofEpochMilli(deadline) + ".");
     }
@@ -164,7 +166,8 @@ final class AttentionRules {
                         participant
                                 + " responded with EXPIRED: it no longer has a record of this committed transaction.",
                         "Check whether this transaction's changes are present in " + participant
-                                + " and apply any missing ones manually. Its database may have been restored to an earlier state. "
+                                + " and apply any missing ones manually. Its database may have been restored to"
+                                + " an earlier state. "
                                 + resolutionAdvice(situation.transaction()));
     }
 
@@ -183,7 +186,8 @@ final class AttentionRules {
                 participant,
                 participant + action + ". The transaction's outcome is " + transaction.outcome() + ".",
                 "Compare the data of " + participant
-                        + " with the outcome and correct it manually. The outcome is final and the other branches follow it. "
+                        + " with the outcome and correct it manually. The outcome is final and the other branches"
+                        + " follow it. "
                         + resolutionAdvice(transaction));
     }
 
@@ -219,7 +223,8 @@ final class AttentionRules {
                         null,
                         "The log of group " + situation.transaction().id().group()
                                 + " is taking a long time to commit an entry for this transaction.",
-                        "Check the coordinators' disks and their logs for Raft errors. /actuator/health/cluster reports whether there is enough free disk space.")
+                        "Check the coordinators' disks and their logs for Raft errors."
+                                + " /actuator/health/cluster reports whether there is enough free disk space.")
                 : null;
     }
 

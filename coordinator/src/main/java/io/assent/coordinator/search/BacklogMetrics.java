@@ -47,8 +47,8 @@ final class BacklogMetrics implements MeterBinder {
                     .tag("group", number)
                     .register(meters);
             Gauge.builder("assent.indoubt.age", group, led -> count(led).inDoubtMillis() / 1000.0)
-                    .description(
-                            "Age of the oldest transaction with a preparing or prepared branch that has not acknowledged the outcome")
+                    .description("Age of the oldest transaction with a preparing or prepared branch that has"
+                            + " not acknowledged the outcome")
                     .baseUnit("seconds")
                     .tag("group", number)
                     .register(meters);

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Formats search results as CSV (RFC 4180).
  *
- * <p>Names, labels and messages come from clients. An apostrophe is inserted wherever a spreadsheet could read such text
- * as a formula.
+ * <p>Names, labels and messages come from clients. An apostrophe is inserted wherever a spreadsheet could read such
+ * text as a formula.
  */
 final class CsvForm {
 

@@ -82,10 +82,11 @@ final class SearchController {
 
     private static void reportIncompleteHistory(String node, NodeSearchResult result, List<MissingNodeView> missing) {
         if (result.kept().cutOff()) {
-            missing.add(
-                    new MissingNodeView(
-                            node,
-                            "The history search timed out or the history file could not be read. Narrow the search with \"from\" and \"to\". If that does not help, check the history file in the node's data directory."));
+            missing.add(new MissingNodeView(
+                    node,
+                    "The history search timed out or the history file could not be read. Narrow"
+                            + " the search with \"from\" and \"to\". If that does not help, check the"
+                            + " history file in the node's data directory."));
         }
     }
 
