@@ -120,7 +120,7 @@ class AcceptorsIT {
             assertThatThrownBy(() -> nodes.start(3))
                     .hasRootCauseInstanceOf(StartupRefusedException.class)
                     .rootCause()
-                    .hasMessageContaining("replica n3 has had data of group 0");
+                    .hasMessageContaining("replica n3 previously had data of group 0");
             assertThat(data.resolve("raft")).doesNotExist();
         }
     }

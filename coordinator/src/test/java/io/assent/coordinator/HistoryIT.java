@@ -93,8 +93,8 @@ class HistoryIT {
 
             browser.open(api.url() + "/console/#/transactions/" + id);
 
-            browser.awaitText("This is from the history.");
-            browser.awaitText("Commit was asked for");
+            browser.awaitText("These events are from the history.");
+            browser.awaitText("Commit requested");
         }
     }
 }

@@ -220,6 +220,6 @@ class RestoredClusterIT {
         assertThatThrownBy(() -> nodes.start(3, "--assent.cluster.restore=" + backups))
                 .hasRootCauseInstanceOf(StartupRefusedException.class)
                 .rootCause()
-                .hasMessageContaining("another node runs");
+                .hasMessageContaining("another node is running");
     }
 }

@@ -97,7 +97,7 @@ class CoordinatorPausedAndWipedIT {
         victim.kill();
         Files.move(acceptors, movedAcceptors);
         victim.start();
-        awaitStartupFailure(victim, "The group knows this replica as acceptor " + victim.name());
+        awaitStartupFailure(victim, "The group has recorded this replica as acceptor " + victim.name());
         FileSystemUtils.deleteRecursively(acceptors);
         Files.move(movedAcceptors, acceptors);
         workload.restart(victim);
@@ -113,7 +113,7 @@ class CoordinatorPausedAndWipedIT {
         FileSystemUtils.deleteRecursively(data);
         for (int attempt = 0; attempt < 2; attempt++) {
             victim.start();
-            awaitStartupFailure(victim, "replica " + victim.name() + " has had data of group 0");
+            awaitStartupFailure(victim, "replica " + victim.name() + " previously had data of group 0");
             assertThat(data.resolve("raft")).doesNotExist();
         }
         workload.awaitTransfer();

@@ -215,7 +215,7 @@ class SecuredClusterIT {
             assertThatThrownBy(
                             () -> sdk.lookup(List.of(new LookupRequest.Item(transaction.toString(), "bank-b")), until))
                     .isInstanceOf(CoordinatorRefusedException.class)
-                    .hasMessageContaining("no right to speak for the participant \"bank-b\"");
+                    .hasMessageContaining("not permitted to act for the participant \"bank-b\"");
         }
     }
 
