@@ -1885,6 +1885,92 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/activity:
+    get:
+      tags:
+      - cluster
+      summary: "Get the throughput, latency and abort reasons of the last 15 minutes"
+      description: "Adds up the samples of all nodes. Each node keeps its samples\
+        \ in memory, so the data of a node that is down or has restarted is missing."
+      operationId: getActivity
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ActivityView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
 components:
   schemas:
     BeginRequest:
@@ -2515,6 +2601,102 @@ components:
       required:
       - slots
       - version
+    ActivityAbortCount:
+      type: object
+      properties:
+        code:
+          type: string
+          description: "the abort reason, or null if the leader did not know it"
+        count:
+          type: integer
+          format: int64
+          description: the number of transactions
+      required:
+      - count
+    ActivityInterval:
+      type: object
+      properties:
+        at:
+          type: string
+          format: date-time
+          description: the end of the interval
+        nodes:
+          type: integer
+          format: int32
+          description: the number of nodes that have data for the interval; a node
+            has none from before its last start
+        committed:
+          type: integer
+          format: int64
+          description: the number of transactions that finished as committed
+        aborted:
+          type: integer
+          format: int64
+          description: the number of transactions that finished as aborted
+        voting:
+          $ref: "#/components/schemas/ActivityLatency"
+          description: the time spent waiting for votes or for a one-phase commit;
+            null if nothing was measured
+        decision:
+          $ref: "#/components/schemas/ActivityLatency"
+          description: the time spent persisting a decision; null if nothing was measured
+        acknowledgement:
+          $ref: "#/components/schemas/ActivityLatency"
+          description: the time spent waiting for acknowledgements of a commit or
+            pre-commit; null if nothing was measured
+      required:
+      - aborted
+      - at
+      - committed
+      - nodes
+    ActivityLatency:
+      type: object
+      properties:
+        medianMillis:
+          type: number
+          format: double
+          description: the median in milliseconds
+        p99Millis:
+          type: number
+          format: double
+          description: the 99th percentile in milliseconds
+      required:
+      - medianMillis
+      - p99Millis
+    ActivityView:
+      type: object
+      properties:
+        intervalSeconds:
+          type: integer
+          format: int32
+          description: the length of each interval in seconds
+        nodes:
+          type: integer
+          format: int32
+          description: the number of nodes in the cluster
+        intervals:
+          type: array
+          description: "the consecutive intervals of the last 15 minutes, oldest first"
+          items:
+            $ref: "#/components/schemas/ActivityInterval"
+        abortReasons:
+          type: array
+          description: "the number of aborts in these intervals by reason, most frequent\
+            \ first"
+          items:
+            $ref: "#/components/schemas/ActivityAbortCount"
+        missing:
+          type: array
+          description: the nodes that did not contribute their data; empty if all
+            nodes responded
+          items:
+            $ref: "#/components/schemas/MissingNodeView"
+      required:
+      - abortReasons
+      - intervalSeconds
+      - intervals
+      - missing
+      - nodes
     AbortCode:
       type: string
       enum:
