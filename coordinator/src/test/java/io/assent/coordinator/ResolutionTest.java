@@ -56,7 +56,8 @@ class ResolutionTest {
                 .isEqualTo(new FakeGroup.Asked(
                         "resolve",
                         id,
-                        new Group.Resolution("bank-b", Outcome.ABORTED, "anna", "the disk is gone", "anybody"),
+                        new Group.Resolution(
+                                "bank-b", Outcome.ABORTED, "anna", "the disk is gone", "unauthenticated caller"),
                         null));
     }
 

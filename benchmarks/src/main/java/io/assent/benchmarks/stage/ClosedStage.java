@@ -62,7 +62,7 @@ public final class ClosedStage implements Stage {
                 "Closed loop (N1)",
                 "One transaction: begin, commit with two branches, response after both have acknowledged. Generator and"
                         + " participants have one core, the coordinators all cores; core-us are of the coordinators"
-                        + " together unless said otherwise. Of "
+                        + " together unless stated otherwise. Of "
                         + fixture.settings().rounds()
                         + " rounds, the median by core-us is shown, with the minimum and maximum in"
                         + " parentheses.",

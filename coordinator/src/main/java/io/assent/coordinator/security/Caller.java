@@ -20,13 +20,13 @@ public record Caller(
         @Nullable Set<String> participants) {
 
     /** Any caller of a node that requires no credentials. Has all permissions. */
-    static final Caller UNRESTRICTED = new Caller(null, "anybody", Set.of(), null);
+    static final Caller UNRESTRICTED = new Caller(null, "unauthenticated caller", Set.of(), null);
 
     /** Any holder of the shared secret. Has all permissions. */
-    static final Caller SHARED = new Caller(null, "anybody with assent.security.secret", Set.of(), null);
+    static final Caller SHARED = new Caller(null, "holder of assent.security.secret", Set.of(), null);
 
     /** An unauthenticated caller of a public route. Has no permissions. */
-    static final Caller ANONYMOUS = new Caller(null, "somebody without a secret", Set.of(), Set.of());
+    static final Caller ANONYMOUS = new Caller(null, "anonymous caller", Set.of(), Set.of());
 
     private static final String ATTRIBUTE = Caller.class.getName();
 
