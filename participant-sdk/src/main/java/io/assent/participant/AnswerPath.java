@@ -1,6 +1,9 @@
 package io.assent.participant;
 
-/** What a caller reports about the network path that the response will take back to it. */
+/**
+ * Indicates whether the {@code Assent-Branch} header of a response is known to reach the caller, as reported in the
+ * request's {@code Assent-Path} header.
+ */
 public enum AnswerPath {
     /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */
     UNTOLD,

@@ -36,7 +36,7 @@ public record ReceivedCall(
     }
 
     /**
-     * Creates a call that carries only the tokens of its live branches.
+     * Creates a call that contains only the tokens of its live branches.
      *
      * @param tokens the token of each live branch, by participant ID
      */

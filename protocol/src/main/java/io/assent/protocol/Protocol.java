@@ -35,7 +35,7 @@ public enum Protocol {
     }
 
     /**
-     * Returns whether members persist the commit decision before any of them is told to commit. If so, a member that
+     * Returns whether members persist the commit decision before any of them is sent COMMIT. If so, a member that
      * cannot reach a coordinator may learn the decision from its peers (T1), and a member that knows the decision may
      * commit on its own.
      */

@@ -73,7 +73,7 @@ public final class BearerToken {
         return text;
     }
 
-    /** Returns the value of an Authorization header that carries this token. */
+    /** Returns the value of an Authorization header that contains this token. */
     public String authorization() {
         return SCHEME + text;
     }

@@ -17,7 +17,7 @@ import org.springframework.boot.ssl.SslBundle;
  * A key manager that delegates to the latest version of an SSL bundle.
  *
  * <p>A handshake chooses an alias and then fetches the certificate and the key in separate calls. Each alias therefore
- * carries the number of its version, so that a renewal between those calls cannot mix two versions.
+ * includes the number of its version, so that a renewal between those calls cannot mix two versions.
  */
 final class RenewableKeyManager extends X509ExtendedKeyManager {
 

@@ -1,6 +1,6 @@
 package io.assent.benchmarks.load;
 
-/** An operation that many callers run concurrently. */
+/** The operation that a benchmark measures. The load generator calls it from many threads concurrently. */
 public interface Workload {
 
     /**

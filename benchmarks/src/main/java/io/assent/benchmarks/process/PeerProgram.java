@@ -6,7 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The other coordinators, which {@code benchmarks/peers} builds with a separate class path.
+ * Builds the command lines of the Narayana programs that Assent is compared with. {@code benchmarks/peers} builds those
+ * programs with a separate class path.
  *
  * @param directory the build output directory
  */

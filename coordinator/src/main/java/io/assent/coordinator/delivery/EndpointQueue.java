@@ -60,7 +60,7 @@ final class EndpointQueue {
     private @Nullable Future<?> wakeUpTask;
     private long wakeUpAt;
 
-    /** An in-flight request. Compared by identity, since two requests can carry the same messages. */
+    /** An in-flight request. Compared by identity, since two requests can contain the same messages. */
     private static final class Exchange {
         private final Route route;
         private final List<PendingMessage> batch;

@@ -31,7 +31,7 @@ public final class EndpointQueues implements Delivery, AutoCloseable {
 
     /**
      * The endpoints that are waiting for a queue, with the listeners to notify. The size is bounded by the groups'
-     * pending messages, because an endpoint is here only if a group has messages for it.
+     * pending messages, because an endpoint is listed only if a group has messages for it.
      */
     private final Map<String, Set<Listener>> waitingEndpoints = new LinkedHashMap<>();
 

@@ -43,7 +43,7 @@ final class Route {
     private long failedAt;
     /** The time of the next retry. Valid only while there are failures. */
     private long retryAt;
-    /** The time before which the circuit is not asked for permission again. */
+    /** The time before which the circuit is not queried for a permit again. */
     private long blockedUntil = Long.MIN_VALUE;
     /** The time from which the next request includes the horizons. */
     private long horizonsDueAt = Long.MIN_VALUE;

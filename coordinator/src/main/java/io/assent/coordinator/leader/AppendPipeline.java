@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * and a message, regardless of how many records it contains.
  *
  * <p>A record that a caller is waiting for is appended immediately if no batch is in flight, and otherwise after a
- * short collection delay. A record that nobody is waiting for joins the next batch, or is appended after a linger time.
+ * short collection delay. Any other record joins the next batch, or is appended after a linger time.
  *
  * <p>Confined to the group's event loop.
  */
@@ -31,7 +31,7 @@ final class AppendPipeline {
     /** The maximum time for which awaited records are collected while an earlier batch is in flight. */
     private static final long BATCH_DELAY_MILLIS = 2;
 
-    /** The time for which a record that nobody is waiting for is held back, so that other records can join it. */
+    /** The time for which a record without a waiting caller is held back, so that other records can join it. */
     private static final long LINGER_MILLIS = 20;
 
     private static final long UNSET = -1;

@@ -28,7 +28,7 @@ public sealed interface LeaderAnswer {
     /** A completed read barrier: everything acknowledged before the request has been applied locally. */
     record Barrier(long index, long term) implements LeaderAnswer {}
 
-    /** Responses that carry no data. */
+    /** Responses that contain no data. */
     enum Plain implements LeaderAnswer {
         /** The hash slot of the idempotency key belongs to another group. */
         SLOT_ELSEWHERE,

@@ -65,8 +65,8 @@ public interface Log {
     String replica();
 
     /**
-     * Asks another replica to take over leadership, which starts a new term. Does nothing if this replica is not the
-     * leader or no eligible replica is reachable.
+     * Requests a leadership transfer to another replica, which starts a new term. Does nothing if this replica is not
+     * the leader or no eligible replica is reachable.
      *
      * @param eligible selects the eligible replicas by id
      */

@@ -20,7 +20,7 @@ public record Situation(
     /** How long a response may be outstanding, with no known cause, before the transaction counts as slow. */
     public static final long SLOW_MILLIS = 30_000;
 
-    /** What a transaction is waiting for. */
+    /** The condition that a transaction is waiting for. */
     public enum Waits {
         /** The transaction is waiting only for its initiator, or has finished. */
         NOBODY,

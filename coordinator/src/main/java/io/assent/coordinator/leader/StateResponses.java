@@ -38,7 +38,7 @@ final class StateResponses {
     }
 
     /**
-     * Returns the current view of a transaction. If there is none, tells the caller to retry, unless the transaction
+     * Returns the current view of a transaction. If there is none, returns a retryable response, unless the transaction
      * was lost in a restore.
      */
     LeaderAnswer currentView(TransactionId id) {

@@ -25,7 +25,7 @@ public record Timeline(List<Event> events, boolean complete) {
         ENLISTED,
         /** The initiator requested a commit. */
         COMMIT_ASKED,
-        /** A branch was asked to vote or, as the only branch, to commit in one phase. */
+        /** The leader requested a vote from a branch, or a one-phase commit from the only branch. */
         PREPARE_SENT,
         /** A branch voted. */
         VOTED,

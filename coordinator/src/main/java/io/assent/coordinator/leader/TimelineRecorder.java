@@ -47,7 +47,7 @@ record TimelineRecorder(CompactTimeline timeline, CoordinatorRole before, Coordi
 
     /**
      * Returns whether a commit request caused this step of an active transaction. Such a request either advances the
-     * transaction or aborts it because of the votes or branches that it carries.
+     * transaction or aborts it because of the votes or branches that it contains.
      */
     private boolean isCommitRequested() {
         AbortReason reason = next.reason();

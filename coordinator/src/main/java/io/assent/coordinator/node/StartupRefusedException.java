@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that the node must not start because of its configuration or its data, or because the other nodes have not
- * admitted it. Carries the action that an operator should take.
+ * admitted it. Includes the action that an operator should take.
  */
 public final class StartupRefusedException extends RuntimeException {
 

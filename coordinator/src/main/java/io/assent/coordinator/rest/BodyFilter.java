@@ -32,7 +32,7 @@ final class BodyFilter extends OncePerRequestFilter {
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         long length = request.getContentLengthLong();
-        // Read exactly the declared length if there is one. Asking for more allocates a 16 KB buffer per request.
+        // Read exactly the declared length if there is one. A larger limit allocates a 16 KB buffer per request.
         byte[] body =
                 length > limit ? null : request.getInputStream().readNBytes(length < 0 ? limit + 1 : (int) length);
         if (body == null || body.length > limit) {

@@ -21,7 +21,7 @@ import tools.jackson.core.JacksonException;
 
 /**
  * Creates error responses as problem details (RFC 9457) whose {@code detail} says what to do next. Transient problem
- * types also carry a {@code Retry-After} header.
+ * types also have a {@code Retry-After} header.
  */
 final class ProblemResponses {
 

@@ -19,7 +19,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 
-/** Converts a group's results to HTTP responses, with the headers that all transaction responses carry. */
+/** Converts a group's results to HTTP responses, with the headers that all transaction responses include. */
 @Component
 final class TransactionResponses {
     private static final Problem KEY_TAKEN = Problem.of(

@@ -103,7 +103,7 @@ final class BacklogMetrics implements MeterBinder {
         return new Count(now, Math.max(0, now - oldest), attentionCounts);
     }
 
-    /** Returns whether a branch is prepared, or has been asked to prepare, and has not acknowledged the outcome. */
+    /** Returns whether a branch is prepared, or has been sent PREPARE, and has not acknowledged the outcome. */
     private static boolean isInDoubt(Transaction transaction) {
         return switch (transaction.state()) {
             case PREPARING, PRE_COMMITTING -> true;

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which endpoints receive the secret for participants. Unlike a signature, a secret is valid wherever it is
- * presented, so whoever names an endpoint that receives it can use it elsewhere.
+ * presented, so a caller that registers an endpoint that receives it can use it elsewhere.
  */
 final class ParticipantSecret {
 

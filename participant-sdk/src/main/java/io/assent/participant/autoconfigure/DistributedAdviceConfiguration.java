@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 
-/** The advice for {@code @DistributedTransactional}, and the position of all of the SDK's advisors. */
+/** Registers the advisor for {@code @DistributedTransactional} and orders all of the SDK's advisors. */
 @Configuration(proxyBeanMethods = false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 final class DistributedAdviceConfiguration {

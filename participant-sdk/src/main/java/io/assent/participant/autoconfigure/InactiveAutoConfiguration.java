@@ -19,7 +19,10 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.util.ClassUtils;
 
-/** Leaves an application without {@code assent.coordinators} unchanged, unless it uses the SDK. */
+/**
+ * Applies when {@code assent.coordinators} is not set. Rejects any use of the SDK's annotations or template, and
+ * otherwise leaves the application unchanged.
+ */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.INACTIVE)
 public final class InactiveAutoConfiguration {

@@ -9,7 +9,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
  * Shortens the JVM's DNS cache lifetime to five seconds, unless it is already configured.
  *
  * <p>By default, the JDK caches addresses for 30 seconds, during which a coordinator that has moved, as containers do,
- * would be unreachable. This must run early, because the JDK reads the setting only once, on the first lookup.
+ * would be unreachable. This must run early, because the JDK reads the property only once, on the first lookup.
  */
 public final class InitiatorHostNames implements EnvironmentPostProcessor {
 

@@ -5,7 +5,10 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Stops an application on an older Spring Boot before any bean is defined. It uses only what Spring Boot 3 has too. */
+/**
+ * Fails startup on a Spring Boot version older than 4, before any bean is defined. This class uses only APIs that also
+ * exist in Spring Boot 3.
+ */
 final class SpringBootVersionCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     private static final int REQUIRED_MAJOR = 4;

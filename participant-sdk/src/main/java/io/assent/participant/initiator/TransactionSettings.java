@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
- * The settings with which work runs in a distributed transaction.
+ * The attributes of a distributed transaction, such as its protocol, timeout and rollback rules.
  *
  * @param name a human-readable name for the work
  * @param protocol the commit protocol of a new transaction

@@ -3,10 +3,13 @@ package io.assent.protocol.api;
 /** Names of the HTTP header fields that Assent defines or relies on. */
 public final class Headers {
 
-    /** Key of a begin: the same key gives the same transaction; 1 to 128 visible ASCII characters. */
+    /**
+     * The idempotency key of a begin request, 1 to 128 visible ASCII characters. The same key returns the same
+     * transaction.
+     */
     public static final String IDEMPOTENCY_KEY = "Idempotency-Key";
 
-    /** On a request that one node passed on to another; it is never passed on again. */
+    /** Marks a request that one node has forwarded to another. Such a request is never forwarded again. */
     public static final String FORWARDED = "Assent-Forwarded";
 
     /** On a request to a participant: an unbound {@link CoordinatorSignature} for each addressee, space-separated. */
@@ -18,25 +21,25 @@ public final class Headers {
     /** On an inquiry from one participant to another: the HMAC of the addressed endpoint under their secret. */
     public static final String PEER_SIGNATURE = "Assent-Peer-Signature";
 
-    /** On an answer about a transaction: base URL of the node that leads its group. */
+    /** In a response about a transaction: the base URL of its group's leader. */
     public static final String LEADER = "Assent-Leader";
 
     /**
-     * On the answer to a client that is known by name: that name. On a request that a node passes on for a client with a
-     * certificate: whose it is.
+     * In a response: the name of the authenticated client. In a forwarded request: the identity of a client that
+     * authenticated with a certificate.
      */
     public static final String CALLER = "Assent-Caller";
 
-    /** On the answer of a read: the level at which it was served. */
+    /** In the response to a read: the consistency level at which it was served. */
     public static final String CONSISTENCY = "Assent-Consistency";
 
-    /** On an answer about a transaction: Raft term of the state that gave it. */
+    /** In a response about a transaction: the Raft term of the state from which it was produced. */
     public static final String TERM = "Assent-Term";
 
-    /** On an answer about a transaction: log index of the state that gave it. */
+    /** In a response about a transaction: the log index of the state from which it was produced. */
     public static final String INDEX = "Assent-Index";
 
-    /** On the answer of a read: how old the state may be, an ISO-8601 duration. */
+    /** In the response to a read: the maximum age of the state, as an ISO 8601 duration. */
     public static final String STALENESS = "Assent-Staleness";
 
     /** On a business call: the transaction id. */
@@ -45,28 +48,28 @@ public final class Headers {
     /** On a business call: the transaction's protocol. */
     public static final String PROTOCOL = "Assent-Protocol";
 
-    /** On a business call: base URLs of the coordinators, a hint. */
+    /** On a business call: the base URLs of the coordinators. This is only a hint. */
     public static final String COORDINATOR = "Assent-Coordinator";
 
-    /** On a business call: the time that was left when it was sent, an ISO-8601 duration. */
+    /** On a business call: the time left until the deadline, as an ISO 8601 duration. */
     public static final String TIMEOUT = "Assent-Timeout";
 
     /** On a business call: {@code now} when it is the last one to this participant in this transaction. */
     public static final String PREPARE = "Assent-Prepare";
 
-    /** On a business call: the members that answers of the called host have carried so far. */
+    /** On a business call: the live branches that earlier responses from the called host reported. */
     public static final String BRANCHES = "Assent-Branches";
 
-    /** On a business call: the participants whose branch cannot go on before this call has been answered. */
+    /** On a business call: the participants whose branches are waiting for the response to this call. */
     public static final String WAITING = "Assent-Waiting";
 
     /**
-     * On a business call: {@code proven} when answers on its path have lately carried {@link #BRANCH} to the caller,
-     * any other word when not. It speaks of this one call and is never passed on.
+     * On a business call: {@code proven} if recent responses on its path have delivered {@link #BRANCH} to the caller.
+     * Any other value means unproven. The header applies only to this call and is never propagated.
      */
     public static final String PATH = "Assent-Path";
 
-    /** On the answer of a business call: the members that it touched. */
+    /** In the response to a business call: the branches that the call used. */
     public static final String BRANCH = "Assent-Branch";
 
     private Headers() {}

@@ -34,7 +34,7 @@ public sealed interface CoordinatorEvent {
     /**
      * The initiator or an operator requested abort.
      *
-     * @param branches the branches known to the caller, which are told to abort even if they are not enlisted
+     * @param branches the branches known to the caller, which are sent ABORT even if they are not enlisted
      */
     record AbortRequested(AbortReason reason, List<CommitMember> branches) implements CoordinatorEvent {
         public AbortRequested {

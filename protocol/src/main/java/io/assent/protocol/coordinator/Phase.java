@@ -17,11 +17,13 @@ public enum Phase {
     DECIDING,
     /** The ONE_PHASE record has been submitted. From now on, the leader cannot abort on its own (L4). */
     DELEGATING,
-    /** The leader is asking the only member to commit in one phase, or querying it for the outcome. */
+    /** The leader is requesting a one-phase commit from the only member, or querying it for the outcome. */
     DELEGATED,
     /** The only member has reported the outcome, which is being written to the log. */
     RECORDING,
-    /** The commit decision is in the log, and members are being told to persist it with PRE_COMMIT (THREE_PHASE). */
+    /**
+     * The commit decision is in the log, and the leader is sending PRE_COMMIT so that members persist it (THREE_PHASE).
+     */
     PRE_COMMITTING,
     /** Commit is decided, by the log or by a majority of acceptors (PAXOS_COMMIT), and COMMIT is being delivered. */
     COMMITTING,

@@ -23,7 +23,7 @@ public sealed interface Message {
     /** Returns the term of the leader that sent the message. */
     long term();
 
-    /** Returns the members of the transaction, or an empty list if this message does not carry them. */
+    /** Returns the members of the transaction, or an empty list if this message does not include them. */
     default List<Member> members() {
         return List.of();
     }

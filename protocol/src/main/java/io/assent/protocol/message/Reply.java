@@ -35,7 +35,7 @@ public sealed interface Reply {
         }
     }
 
-    /** Confirms that the participant has carried out the message and that the effect is durable. */
+    /** Confirms that the participant has executed the message and that the effect is durable. */
     record Acknowledged(TransactionId transaction, String branch) implements Reply {}
 
     /**

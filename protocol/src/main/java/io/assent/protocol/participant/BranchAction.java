@@ -4,7 +4,7 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Vote;
 import java.util.List;
 
-/** An effect that the branch's state machine asks its caller, the owner of the resource, to execute. */
+/** An effect that the branch's state machine returns for its caller, the owner of the resource, to execute. */
 public sealed interface BranchAction {
 
     /**

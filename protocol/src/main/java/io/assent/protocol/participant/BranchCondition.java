@@ -56,7 +56,7 @@ public sealed interface BranchCondition {
 
     /**
      * PRE_COMMITTED (THREE_PHASE): the commit decision has been persisted (F4). The branch commits when a coordinator
-     * tells it to, or when no coordinator can be expected to do so.
+     * sends COMMIT, or when no coordinator can be expected to do so.
      *
      * @param members the members of the decision, or an empty list if they are unknown
      * @param doubted whether the state must be verified, as for {@link Prepared}

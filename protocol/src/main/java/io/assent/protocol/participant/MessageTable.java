@@ -188,7 +188,7 @@ final class MessageTable {
     /**
      * Handles a message for a branch that was prepared but has left no trace in the resource.
      *
-     * <p>Nothing is concluded from the missing data. A message that carries an outcome is obeyed. A fencing INQUIRE
+     * <p>Nothing is concluded from the missing data. A message that contains an outcome is applied. A fencing INQUIRE
      * attempts to write the tombstone, whose key reveals whether the branch is prepared, committed or rolled back.
      */
     private BranchStep whenPreparedBranchMissing(PendingOperation operation, Message message) {
@@ -254,7 +254,7 @@ final class MessageTable {
     }
 
     /**
-     * Repeats a YES vote. If this instance does not know in which terms the branch voted, it still gains no peers,
+     * Resends a YES vote. If this instance does not know in which terms the branch voted, it still gains no peers,
      * because an earlier leader may have listed different members.
      */
     private BranchStep voteYesAgain(Prepared condition, Message.Prepare prepare) {

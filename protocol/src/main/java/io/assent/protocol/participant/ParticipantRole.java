@@ -294,7 +294,7 @@ final class ParticipantRole {
                 : branch.markUncertain(null).readFacts(operation, false);
     }
 
-    /** Continues after a rollback. The state is now uncertain, so a YES vote is never repeated from memory. */
+    /** Continues after a rollback. The state is now uncertain, so a YES vote is never resent from memory. */
     private BranchStep onRollbackEnded(PendingOperation operation) {
         branch = branch.markUncertain(null);
         if (branch.belowHorizon()) {

@@ -86,7 +86,7 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
     }
 
     /**
-     * Returns whether the operation carries out an abort decision. If so, a prepared branch is rolled back too,
+     * Returns whether the operation executes an abort decision. If so, a prepared branch is rolled back too,
      * regardless of which instance prepared it.
      */
     boolean executesAbortDecision() {

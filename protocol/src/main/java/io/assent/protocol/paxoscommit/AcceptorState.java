@@ -75,7 +75,8 @@ public record AcceptorState(
     }
 
     /**
-     * Accepts votes at ballot 0 until a higher ballot is promised. All votes must carry the same participant list (J).
+     * Accepts votes at ballot 0 until a higher ballot is promised. All votes must contain the same participant list
+     * (J).
      */
     private Step onVotes(AcceptorRequest.VoteBundle votes) {
         if (!promised.isZero()) {

@@ -23,7 +23,7 @@ sealed interface Attempt {
     /** Phase 1: the proposer is collecting promises from a majority. */
     record Promising(Ballot ballot, SortedMap<AcceptorId, AcceptorReply.Phase1b> promises) implements Attempt {}
 
-    /** Phase 2: the proposer is asking all acceptors to accept the proposal. */
+    /** Phase 2: the proposer is sending the proposal to all acceptors. */
     record Accepting(Ballot ballot, Proposal proposal) implements Attempt {}
 
     /** Starts phase 1 of the ballot. The caller must already have reserved the ballot's round. */
@@ -43,7 +43,7 @@ sealed interface Attempt {
     }
 
     /**
-     * Handles a refusal, and restarts with a higher round if the acceptor's promise blocks this ballot. A promise for
+     * Handles a rejection, and restarts with a higher round if the acceptor's promise blocks this ballot. A promise for
      * this same ballot also blocks it if the phase 1b reply was lost, because an acceptor promises a ballot only once.
      */
     default Attempt onRefusal(AcceptorList acceptors, AcceptorId from, Ballot promised) {

@@ -6,7 +6,7 @@ import io.assent.protocol.AcceptorList;
 /**
  * A Paxos ballot number for one transaction.
  *
- * <p>Ballot 0 is reserved for the participants and the leader that began the transaction, and never carries an abort
+ * <p>Ballot 0 is reserved for the participants and the leader that began the transaction, and never proposes an abort
  * (Q5). Every other ballot is {@code round * acceptors + index}, where {@code index} is the proposer's position in the
  * transaction's {@link AcceptorList}. No two proposers therefore share a ballot. Rounds start at 1, so that even the
  * ballots of the acceptor at index 0 are above ballot 0.

@@ -6,7 +6,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The values that a proposer asks the acceptors to accept, for all instances of a transaction at once. A proposal
+ * The values that a proposer sends to the acceptors in phase 2, for all instances of a transaction at once. A proposal
  * contains either the participant list with a value for each participant, or only ABORTED for the registrar.
  */
 public record Proposal(RegistrarValue registrar, SortedMap<String, BranchValue> branches) {

@@ -10,7 +10,7 @@ import io.assent.protocol.TransactionId;
  */
 public sealed interface ApplyResult {
 
-    /** The results that carry no additional data. */
+    /** The results that contain no additional data. */
     enum Known implements ApplyResult {
         /** The record took effect and is not a decision. */
         APPLIED,

@@ -153,7 +153,7 @@ public sealed interface LogRecord {
      * Advances the horizon. All transactions born at or before it are finished and are removed from the state.
      *
      * @param horizon the new horizon; ignored unless it is above the current one
-     * @param mark the latest birth when this record was written, from which a later leader can tell the age of
+     * @param mark the latest birth when this record was written, from which a later leader can estimate the age of
      *     transactions
      */
     record Forgotten(Horizon horizon, BirthMark mark) implements LogRecord {}

@@ -5,6 +5,7 @@ import org.springframework.data.jpa.repository.JpaRepository;
 import org.springframework.data.jpa.repository.Modifying;
 import org.springframework.data.jpa.repository.Query;
 
+/** Repository of accounts, with an atomic balance update. */
 interface AccountRepository extends JpaRepository<Account, String> {
 
     /**

@@ -90,7 +90,7 @@ final class OwnAcceptor {
     }
 
     /**
-     * Opens the storage at startup if it exists, or if the log says that it should.
+     * Opens the storage at startup if it exists, or if the log records that it should exist.
      *
      * @throws StartupRefusedException if the storage is missing or unusable and the group has used PAXOS_COMMIT
      */

@@ -63,8 +63,8 @@ public final class OwnAcceptors implements AutoCloseable {
     }
 
     /**
-     * Detects lost storage by asking the other replicas whether they have recorded an acceptor for which this node has
-     * none. Uses a short timeout and ignores nodes that do not respond.
+     * Detects lost storage by checking with the other replicas whether they have recorded an acceptor for which this
+     * node has none. Uses a short timeout and ignores nodes that do not respond.
      *
      * <p>Must be called before the logs start. Otherwise a node that has lost all its data would vote and acknowledge
      * entries before detecting the loss.

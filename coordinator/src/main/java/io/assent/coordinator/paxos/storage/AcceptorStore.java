@@ -101,7 +101,7 @@ public final class AcceptorStore implements AutoCloseable {
      * @param known this replica's acceptor id according to the ACCEPTORS records in the group's log, or null if there
      *     is none. If given, storage that is missing, wiped or has a different id is rejected (Q1)
      * @param onFailure called once, on the writer thread, with a message and the cause if the acceptor fails
-     * @throws StartupRefusedException if the storage must not be used; its action tells the operator what to do
+     * @throws StartupRefusedException if the storage must not be used; its action describes the remedy
      */
     public static AcceptorStore open(
             AcceptorStoreSettings settings, @Nullable AcceptorId known, BiConsumer<String, Throwable> onFailure) {

@@ -97,7 +97,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                 spring.invoker(new RollbackOnlyBridge(name), TransactionDefinition.withDefaults(), rollbackOn));
     }
 
-    /** Aborts the transaction, whatever the rollback rules say, if the result stands for work that is still to come. */
+    /** Aborts the transaction, regardless of the rollback rules, if the result represents unfinished work. */
     private static @Nullable Object requireFinished(
             @Nullable Object result, TransactionSettings settings, TransactionContext context) {
         if (result == null

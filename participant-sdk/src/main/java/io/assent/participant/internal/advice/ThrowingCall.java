@@ -2,7 +2,7 @@ package io.assent.participant.internal.advice;
 
 import org.jspecify.annotations.Nullable;
 
-/** A call that may throw anything. */
+/** A callback that returns a result and may throw any {@link Throwable}. */
 @FunctionalInterface
 public interface ThrowingCall {
 

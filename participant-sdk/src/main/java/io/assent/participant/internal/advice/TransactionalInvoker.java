@@ -14,7 +14,7 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
  * Runs a method through Spring's {@link TransactionInterceptor}. Rollback rules, {@code currentTransactionStatus()} and
- * results that carry a failure, such as Vavr's {@code Try}, therefore behave as they do under {@code @Transactional}.
+ * results that wrap a failure, such as Vavr's {@code Try}, therefore behave as they do under {@code @Transactional}.
  */
 public final class TransactionalInvoker {
 

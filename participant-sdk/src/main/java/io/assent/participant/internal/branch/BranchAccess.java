@@ -2,7 +2,9 @@ package io.assent.participant.internal.branch;
 
 import org.jspecify.annotations.Nullable;
 
-/** The access of one unit of work to the resource of its branch. It is used by the unit's thread, except for cancel. */
+/**
+ * Gives one unit of work access to the resource of its branch. Confined to the unit's thread, except for cancellation.
+ */
 public interface BranchAccess {
 
     /** Returns the first error of the resource, which may have undone work of the branch (rule P10), or null. */

@@ -23,7 +23,8 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.util.ClassUtils;
 
 /**
- * A method annotated with {@code @Branch}, together with what {@code @Transactional} on it or on its class adds.
+ * The transaction attributes of a {@code @Branch} method, including those from {@code @Transactional} on the method or
+ * its class.
  *
  * @param name the class and method, for messages
  * @param annotation the annotation of the method or of its class

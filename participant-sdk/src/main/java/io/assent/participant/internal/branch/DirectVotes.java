@@ -6,7 +6,8 @@ import io.assent.protocol.message.Message;
  * Sends votes directly to the acceptors of a PAXOS_COMMIT transaction, which saves the hop through the leader (section
  * 3.2 of the protocol rules).
  *
- * <p>This is only an optimization. If the leader hears nothing from the acceptors, it relays the vote from the reply.
+ * <p>This is only an optimization. If the leader receives no report from the acceptors, it relays the vote from the
+ * reply.
  */
 @FunctionalInterface
 public interface DirectVotes {

@@ -7,7 +7,8 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of a {@code @Branch} method with a retry annotation that threw, and whose work has been undone.
+ * Records a failed call of a retryable {@code @Branch} method whose work has been undone, so that its retry can be
+ * recognized.
  *
  * @param method the method
  * @param arguments its arguments, which retry libraries pass unchanged to the next attempt

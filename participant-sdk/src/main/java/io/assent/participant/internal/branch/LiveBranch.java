@@ -101,7 +101,7 @@ final class LiveBranch {
     @FunctionalInterface
     interface Unit {
 
-        /** Asks the unit to end soon. May be called from any thread. */
+        /** Requests cancellation of the unit. May be called from any thread. */
         void cancel();
     }
 

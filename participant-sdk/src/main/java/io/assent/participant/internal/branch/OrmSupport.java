@@ -3,7 +3,7 @@ package io.assent.participant.internal.branch;
 import io.assent.participant.TransactionContext;
 import org.jspecify.annotations.Nullable;
 
-/** What branches need to know about the persistence contexts of an object-relational mapper. */
+/** Integrates the persistence contexts of an object-relational mapper, such as Hibernate, with branches. */
 public interface OrmSupport {
 
     /** For applications without a supported mapper. */

@@ -7,9 +7,9 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Handles what is bound to a request's thread for the transaction manager, such as the {@code EntityManager} of Open
- * Session in View. It may hold a connection of the application's pool, and work on that connection would commit outside
- * the branch.
+ * Finds and suspends the transaction manager's resource that is bound to a request's thread, such as the {@code
+ * EntityManager} of Open Session in View. That resource may hold a connection of the application's pool, and work on
+ * that connection would commit outside the branch.
  */
 final class RequestResources {
 

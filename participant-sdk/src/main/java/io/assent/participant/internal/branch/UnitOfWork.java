@@ -17,7 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  */
 final class UnitOfWork implements LiveBranch.Unit {
 
-    /** The maximum length of a failure description, since one message may carry many of them. */
+    /** The maximum length of a failure description, since one message may contain many of them. */
     private static final int MAX_REASON_LENGTH = 500;
 
     private final TransactionContext context;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
 /**
- * How this service authenticates its requests to coordinators, and which certificates it trusts.
+ * The secret and the TLS configuration for this service's requests to coordinators.
  *
  * @param secret the secret to send as a bearer token, or {@code null} if the coordinators require none
  */

@@ -63,7 +63,7 @@ record Conflict(@Nullable URI holderUrl, boolean lost) {
         }
     }
 
-    /** Allows only a plain base URL and no downgrade from TLS, because the request carries user credentials. */
+    /** Allows only a plain base URL and no downgrade from TLS, because the request contains user credentials. */
     private static boolean isSafeTarget(URI holder, URI requested) {
         boolean http = "http".equalsIgnoreCase(holder.getScheme()) && "http".equalsIgnoreCase(requested.getScheme());
         return holder.getHost() != null

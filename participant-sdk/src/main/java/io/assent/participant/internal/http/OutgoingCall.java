@@ -54,7 +54,7 @@ final class OutgoingCall implements AutoCloseable {
         try {
             this.inFlight = context.beginCall();
         } catch (IllegalTransactionStateException e) {
-            // Nobody may be waiting for the thread that gets this exception.
+            // Also logged, because the exception may go unobserved on this thread.
             LOG.error("A call to {} was not sent, because its transaction had already ended: {}", host, e.getMessage());
             throw e;
         }

@@ -12,7 +12,7 @@ import org.springframework.http.HttpHeaders;
  * The secret with which the members of a THREE_PHASE transaction authenticate their inquiries to each other.
  *
  * <p>The initiator names the members' endpoints, so it could obtain whatever is sent to them. A request therefore
- * carries a token that is derived from the secret and valid only at the addressed endpoint.
+ * contains a token that is derived from the secret and valid only at the addressed endpoint.
  *
  * @param sharedWithAll whether every service has this secret anyway. The secret itself is then sent and accepted as
  *     well, which earlier versions of the SDK require.

@@ -123,7 +123,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         if (!responseLost.get() || begun.created() || begun.transaction().outcome() != null) {
             return begun;
         }
-        // The lost request probably began it, so nobody would complete it. Aborting a real duplicate is safe too.
+        // The lost request probably began it, so it would stay open. Aborting a real duplicate is safe too.
         TransactionId orphan = TransactionId.parse(begun.transaction().id());
         abort(orphan, "The response to its begin request was lost", until);
         return new KeyedBegin(get(orphan, until), false);

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
 /**
- * What the SDK finds out about the participant's database at startup, beyond the {@link Dialect}.
+ * The characteristics of the participant's database that the SDK detects at startup, in addition to its {@link
+ * Dialect}.
  *
  * @param tablePrefix the schema of the participant's tables followed by a dot, or empty. The SDK's statements use it,
  *     so they are not affected by a schema that the application selects

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Helpers that run statements with string parameters on a connection whose transaction the caller controls. */
+/**
+ * JDBC helpers that run statements with string parameters and check the database version. The caller controls the
+ * connection's transaction.
+ */
 final class Sql {
 
     private Sql() {}
