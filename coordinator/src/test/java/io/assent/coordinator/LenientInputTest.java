@@ -111,6 +111,9 @@ class LenientInputTest {
         assertThat(canonical.digest())
                 .as("the digest is stored in the log, so its format must not change")
                 .isEqualTo(HexFormat.of().formatHex(Sha256.of("9:TWO_PHASE4:PT1M-1:-1:5:order2:17")));
+        assertThat(begin("{'timeout':'PT60S'}").digest())
+                .as("released versions hashed an ISO-8601 timeout as sent")
+                .isEqualTo(HexFormat.of().formatHex(Sha256.of("-1:5:PT60S-1:-1:")));
     }
 
     @Test

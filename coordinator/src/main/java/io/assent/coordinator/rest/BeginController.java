@@ -129,13 +129,14 @@ final class BeginController {
     /**
      * Hashes the request fields in their canonical spelling, so that a retry can spell them differently. Each field is
      * prefixed with its length, so that the encoding is unambiguous. An omitted field is not replaced by its default,
-     * because defaults can differ between nodes.
+     * because defaults can differ between nodes. An ISO-8601 timeout is hashed as sent, because released versions stored
+     * such digests.
      */
     private static String digest(
             BeginRequest body, @Nullable Protocol protocol, Duration timeout, SortedMap<String, String> labels) {
         StringBuilder text = new StringBuilder();
         append(text, protocol == null ? null : protocol.name());
-        append(text, body.timeout() == null ? null : timeout.toString());
+        append(text, InputFormats.toIso(body.timeout(), timeout));
         append(text, body.name());
         append(text, body.initiator());
         labels.forEach((name, value) -> {

@@ -1,6 +1,7 @@
 package io.assent.coordinator.rest;
 
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.convert.DurationStyle;
@@ -23,6 +24,11 @@ public final class InputFormats {
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the text if it is absent or already in ISO-8601 format, and otherwise its parsed value in that format. */
+    static @Nullable String toIso(@Nullable String text, Duration parsed) {
+        return text == null || text.toUpperCase(Locale.ROOT).contains("P") ? text : parsed.toString();
     }
 
     /** Returns the constant that the text names, ignoring letter case and treating hyphens as underscores. */
