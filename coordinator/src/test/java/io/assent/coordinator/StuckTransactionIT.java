@@ -19,9 +19,7 @@ class StuckTransactionIT {
 
     @Test
     void aParticipantThatDoesNotConfirmIsNamedWithinHalfAMinuteAtAnyNode() {
-        // Only the leader that began a transaction knows its name, so a slow machine must not cause an election.
-        try (ThreeNodes nodes = new ThreeNodes(
-                        directory, "--assent.raft.election.timeout-min=3s", "--assent.raft.election.timeout-max=6s");
+        try (ThreeNodes nodes = new ThreeNodes(directory);
                 ScriptedParticipant participant = new ScriptedParticipant()) {
             nodes.startAll();
             await().atMost(PATIENCE)

@@ -14,6 +14,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Three real nodes, n1 to n3, in one process, each with its own directory and ports. */
 final class ThreeNodes implements AutoCloseable {
 
+    /** A garbage collection pauses all three nodes, sometimes for over a second, and must not cause an election. */
+    private static final List<String> SLOW_ELECTIONS =
+            List.of("--assent.raft.election.timeout-min=3s", "--assent.raft.election.timeout-max=5s");
+
     private final Path directory;
     private final List<String> common;
     private final Map<Integer, ConfigurableApplicationContext> running = new TreeMap<>();
@@ -43,6 +47,7 @@ final class ThreeNodes implements AutoCloseable {
      */
     void start(int number, String... own) {
         List<String> settings = new ArrayList<>(common);
+        settings.addAll(SLOW_ELECTIONS);
         settings.addAll(List.of(own));
         settings.add("--server.port=" + ports.get(number - 1));
         settings.add("--assent.node.id=n" + number);
