@@ -272,7 +272,7 @@ class AcceptorNetworkTest {
                         StartupRefusedException.class,
                         refused -> assertThat(refused.action()).contains("assent.cluster.join"))
                 .hasMessageContaining(lost.toString())
-                .hasMessageContaining("no data");
+                .hasMessageContaining("its data is missing");
         assertThat(acceptors(2).self()).isNull();
     }
 }

@@ -94,7 +94,7 @@ class AcceptorsIT {
                 .hasRootCauseInstanceOf(StartupRefusedException.class)
                 .rootCause()
                 .hasMessageContaining(String.valueOf(third))
-                .hasMessageContaining("no data");
+                .hasMessageContaining("its data is missing");
 
         // What the refused start had opened is closed again: with its storage the node comes back as the same.
         if (Files.exists(storage)) {
