@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every node of a real cluster reports an aborted transaction as ABORTED, not as pending. */
+@SystemTest
 class AbortedReadsIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

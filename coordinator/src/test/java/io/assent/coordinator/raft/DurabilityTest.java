@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.TransactionStatus;
@@ -22,6 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@SystemTest
 class DurabilityTest {
 
     /** Small files and early snapshots, so that the log goes soon. */

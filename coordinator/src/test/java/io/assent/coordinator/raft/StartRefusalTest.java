@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
 import io.assent.launcher.Ports;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /** A replica that may have forgotten what it voted or acknowledged must not come back under its old name. */
+@SystemTest
 class StartRefusalTest {
 
     @TempDir
