@@ -2154,8 +2154,8 @@ components:
           - array
           - "null"
           description: "the branches known to the initiator, in the same format as\
-            \ in a commit request; listed branches are told to abort even if they\
-            \ are not enlisted"
+            \ in a commit request; listed branches are sent ABORT even if they are\
+            \ not enlisted"
           items:
             $ref: "#/components/schemas/CommitBranch"
     LookupRequest:
@@ -2633,6 +2633,10 @@ components:
           type: integer
           format: int64
           description: the number of transactions that finished as aborted
+        commit:
+          $ref: "#/components/schemas/ActivityLatency"
+          description: the time from a commit request until the last acknowledgement;
+            null if nothing was measured
         voting:
           $ref: "#/components/schemas/ActivityLatency"
           description: the time spent waiting for votes or for a one-phase commit;

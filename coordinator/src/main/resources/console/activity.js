@@ -18,7 +18,7 @@ const ABORT_REASONS = {
   PRESUMED: "The leader had no record of the transaction",
 };
 
-/** The fields of an interval that hold latencies, with their titles. */
+/** The fields of an interval that hold the latencies of phases, with their titles. */
 const PHASES = {
   voting: "Collecting votes",
   decision: "Persisting the decision",
@@ -116,30 +116,28 @@ function renderLatency(activity) {
   return h(
     "section",
     { class: "card", "data-key": "latency" },
-    h("h3", {}, "Commit latency by phase"),
+    h("h3", {}, "Commit latency"),
+    renderLatencyChart(activity, "commit", "Commit latency"),
     h(
       "div",
       { class: "tiles" },
-      Object.entries(PHASES).map(([phase, title]) => renderPhaseLatency(activity, phase, title)),
+      Object.entries(PHASES).map(([phase, title]) =>
+        h("div", { "data-key": phase }, h("h4", {}, title), renderLatencyChart(activity, phase, title)),
+      ),
     ),
   );
 }
 
-function renderPhaseLatency(activity, phase, title) {
-  const toValues = field => activity.intervals.map(interval => interval[phase]?.[field] ?? null);
-  return h(
-    "div",
-    { "data-key": phase },
-    h("h4", {}, title),
-    renderChart({
-      ...buildTimeAxis(activity),
-      title,
-      height: 140,
-      formatValue: formatPreciseDuration,
-      series: [
-        { label: "Median", color: "--series-median", fill: true, values: toValues("medianMillis") },
-        { label: "p99", color: "--series-p99", dash: true, values: toValues("p99Millis") },
-      ],
-    }),
-  );
+function renderLatencyChart(activity, latency, title) {
+  const toValues = field => activity.intervals.map(interval => interval[latency]?.[field] ?? null);
+  return renderChart({
+    ...buildTimeAxis(activity),
+    title,
+    height: 140,
+    formatValue: formatPreciseDuration,
+    series: [
+      { label: "Median", color: "--series-median", fill: true, values: toValues("medianMillis") },
+      { label: "p99", color: "--series-p99", dash: true, values: toValues("p99Millis") },
+    ],
+  });
 }

@@ -174,14 +174,22 @@ class ConsoleIT {
                 .untilAsserted(() -> assertThat(textOf(".activity"))
                         .containsPattern("[1-9]\\d* commits?, 1 abort")
                         .containsSubsequence("Top abort reasons", "VOTE_NO", "A participant voted NO")
-                        .containsSubsequence("votes", "Median", "decision", "Median", "acknowledgements", "p99")
+                        .containsSubsequence(
+                                "Commit latency",
+                                "Median",
+                                "votes",
+                                "Median",
+                                "decision",
+                                "Median",
+                                "acknowledgements",
+                                "p99")
                         .doesNotContain("Partial data"));
-        // Each canvas must have blue or green pixels, which only the series use.
+        // Each canvas must have strongly colored pixels, which only the series use. One series may cover the other.
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(browser.read("""
                         [...document.querySelectorAll('time-chart canvas')].map(canvas => canvas
                             .getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data
-                            .some((red, i, data) => i % 4 === 0 && data[i + 3] > 30 && data[i + 1] - red > 60))""")).isEqualTo("true,true,true,true"));
+                            .some((red, i, data) => i % 4 === 0 && data[i + 3] > 30 && Math.abs(data[i + 1] - red) > 60))""")).isEqualTo("true,true,true,true,true"));
         assertFitsANarrowWindow();
     }
 

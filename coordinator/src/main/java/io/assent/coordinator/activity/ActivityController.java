@@ -74,6 +74,7 @@ final class ActivityController {
                     samples.size(),
                     sum.committed(),
                     Counts.total(sum.aborted()),
+                    toLatency(sum.commit()),
                     toLatency(sum.voting()),
                     toLatency(sum.decision()),
                     toLatency(sum.acknowledgement())));

@@ -9,21 +9,29 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
- * The transaction counts and phase durations of a period. Nodes send samples to each other as JSON.
+ * The transaction counts and commit durations of a period. Nodes send samples to each other as JSON.
  *
  * @param aborted the number of aborts by the value of the meter's {@code reason} tag
  */
 record Sample(
-        long committed, Map<String, Long> aborted, Histogram voting, Histogram decision, Histogram acknowledgement) {
+        long committed,
+        Map<String, Long> aborted,
+        Histogram commit,
+        Histogram voting,
+        Histogram decision,
+        Histogram acknowledgement) {
 
-    static final Sample EMPTY = new Sample(0, Map.of(), Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY);
+    static final Sample EMPTY =
+            new Sample(0, Map.of(), Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY);
 
     /** The value of the {@code reason} tag if the leader did not know the reason. */
     static final String NO_REASON = "none";
 
     private static final String TRANSACTIONS = "assent.transactions";
+    private static final String COMMIT_LATENCY = "assent.commit.latency";
     private static final String PHASE = "assent.phase";
 
     /** Reads this node's totals since it started. */
@@ -40,19 +48,18 @@ record Sample(
         return new Sample(
                 committed,
                 aborted,
+                sum(meters.find(COMMIT_LATENCY).timers().stream()),
                 readPhases(meters, "preparing", "delegated"),
                 readPhases(meters, "deciding", "delegating", "recording"),
                 readPhases(meters, "pre_committing", "committing"));
     }
 
     private static Histogram readPhases(MeterRegistry meters, String... phases) {
-        Histogram sum = Histogram.EMPTY;
-        for (String phase : phases) {
-            for (Timer timer : meters.find(PHASE).tag("phase", phase).timers()) {
-                sum = sum.plus(toHistogram(timer.takeSnapshot()));
-            }
-        }
-        return sum;
+        return sum(Stream.of(phases).flatMap(phase -> meters.find(PHASE).tag("phase", phase).timers().stream()));
+    }
+
+    private static Histogram sum(Stream<Timer> timers) {
+        return timers.map(timer -> toHistogram(timer.takeSnapshot())).reduce(Histogram.EMPTY, Histogram::plus);
     }
 
     /** Converts the cumulative buckets of the Prometheus registry. Without that registry, a timer has no buckets. */
@@ -77,6 +84,7 @@ record Sample(
         return new Sample(
                 committed + other.committed,
                 Counts.sum(aborted, other.aborted),
+                commit.plus(other.commit),
                 voting.plus(other.voting),
                 decision.plus(other.decision),
                 acknowledgement.plus(other.acknowledgement));
@@ -86,6 +94,7 @@ record Sample(
         return new Sample(
                 committed - earlier.committed,
                 Counts.increase(earlier.aborted, aborted),
+                commit.minus(earlier.commit),
                 voting.minus(earlier.voting),
                 decision.minus(earlier.decision),
                 acknowledgement.minus(earlier.acknowledgement));

@@ -11,6 +11,9 @@ public interface Observer {
     /** Called when a transaction leaves a phase, with the time that it spent there. */
     void left(Phase phase, long nanos);
 
+    /** Called when a commit completes, with the time since the commit request or since this leader adopted it. */
+    void committed(long nanos);
+
     /** Called when this leader adopts a transaction that an earlier leader began. */
     void adopted(Transaction transaction);
 }

@@ -163,7 +163,7 @@ final class TransactionDriver {
             entry.markCompleted(context.now());
         }
         if (next.phase() != before) {
-            context.settings().observer().left(before, entry.restartPhaseTimer(context.nanos()));
+            recordDurations(entry, before);
             waiters.completeReached(entry);
         }
         if (next.phase() != Phase.ADOPTING && !entry.deferred().isEmpty()) {
@@ -173,6 +173,18 @@ final class TransactionDriver {
         }
         if (entry.role().settled() && table.contains(next.id())) {
             evict(entry);
+        }
+    }
+
+    private void recordDurations(TransactionTable.Entry entry, Phase left) {
+        Observer observer = context.settings().observer();
+        long now = context.nanos();
+        observer.left(left, entry.restartPhaseTimer(now));
+        if (left == Phase.ACTIVE) {
+            entry.startCommitTimer(now);
+        }
+        if (entry.role().phase() == Phase.COMMITTED) {
+            observer.committed(now - entry.commitSince());
         }
     }
 

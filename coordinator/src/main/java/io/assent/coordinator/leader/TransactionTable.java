@@ -55,12 +55,14 @@ final class TransactionTable implements LeaderTable {
         private volatile @Nullable CompletableFuture<LeaderAnswer> beginResponse;
         private long timerAt;
         private volatile long phaseSince;
+        private long commitSince;
         private final CompactTimeline timeline = new CompactTimeline();
 
         Entry(CoordinatorRole role, Transaction.Description description, long nanos) {
             this.role = role;
             this.description = description;
             phaseSince = nanos;
+            commitSince = nanos;
         }
 
         CoordinatorRole role() {
@@ -158,6 +160,15 @@ final class TransactionTable implements LeaderTable {
             long length = nanos - phaseSince;
             phaseSince = nanos;
             return length;
+        }
+
+        /** Starts timing the commit. An adopted transaction is timed from the creation of its entry instead. */
+        void startCommitTimer(long nanos) {
+            commitSince = nanos;
+        }
+
+        long commitSince() {
+            return commitSince;
         }
 
         /** Returns the start of the current phase, in nanoseconds of the leader's clock. */

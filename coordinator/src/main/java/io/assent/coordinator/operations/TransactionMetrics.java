@@ -25,6 +25,7 @@ final class TransactionMetrics implements Observer {
     private final MeterRegistry meters;
     private final Map<OutcomeTags, Counter> outcomeCounters = new ConcurrentHashMap<>();
     private final Map<Phase, Timer> phases = new ConcurrentHashMap<>();
+    private final Timer commitLatency;
     private final Counter adopted;
 
     /** The tag values of one outcome counter. Their cardinality is low. */
@@ -32,6 +33,8 @@ final class TransactionMetrics implements Observer {
 
     TransactionMetrics(MeterRegistry meters) {
         this.meters = meters;
+        this.commitLatency = withHistogram(Timer.builder("assent.commit.latency")
+                .description("Time from a commit request until every participant has acknowledged the commit"));
         this.adopted = Counter.builder("assent.adopted")
                 .description("Transactions that this node adopted from a previous leader")
                 .register(meters);
@@ -62,10 +65,18 @@ final class TransactionMetrics implements Observer {
     }
 
     private Timer timer(Phase phase) {
-        return Timer.builder("assent.phase")
+        return withHistogram(Timer.builder("assent.phase")
                 .description("Time that transactions spend in a phase")
-                .tag("phase", tag(phase))
-                .publishPercentileHistogram()
+                .tag("phase", tag(phase)));
+    }
+
+    @Override
+    public void committed(long nanos) {
+        commitLatency.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private Timer withHistogram(Timer.Builder timer) {
+        return timer.publishPercentileHistogram()
                 .minimumExpectedValue(Duration.ofNanos(100_000))
                 .maximumExpectedValue(Duration.ofMinutes(1))
                 .register(meters);

@@ -72,7 +72,7 @@ class ActivityTest {
 
         assertThat(view.intervals())
                 .hasSize(INTERVALS)
-                .endsWith(new Interval("2026-01-01T12:00:00Z", 2, 10, 6, null, null, null));
+                .endsWith(new Interval("2026-01-01T12:00:00Z", 2, 10, 6, null, null, null, null));
         assertThat(view.abortReasons())
                 .containsExactly(new AbortCount("VOTE_NO", 3), new AbortCount("TIMEOUT", 2), new AbortCount(null, 1));
     }

@@ -90,6 +90,21 @@ class LeaderTest {
     }
 
     @Test
+    void commitLatencyRunsFromTheRequestToTheLastAcknowledgement() {
+        TransactionId id = stage.begin();
+        stage.pass(Duration.ofMillis(500));
+        var unused = stage.commit(id, prepared("a"));
+        stage.pass(Duration.ofMillis(20));
+        stage.applyNext();
+        Message commit = stage.sent().getFirst();
+        stage.pass(Duration.ofMillis(7));
+
+        stage.acknowledge(commit);
+
+        assertThat(stage.commitLatencies).containsExactly(Duration.ofMillis(27));
+    }
+
+    @Test
     void l3DecidesOnlyWhenEveryMemberVotedYes() {
         TransactionId id = stage.begin();
         CompletableFuture<LeaderAnswer> answer = stage.commit(id, member("a"), member("b"));

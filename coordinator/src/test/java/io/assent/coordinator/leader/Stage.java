@@ -51,6 +51,7 @@ final class Stage {
     final List<Transaction> archived = new ArrayList<>();
     final Heard live = new Heard();
     final Map<Phase, Duration> phases = new EnumMap<>(Phase.class);
+    final List<Duration> commitLatencies = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
     private final SteadyClock clock = new SteadyClock(1_000_000, nanos::get);
     private final Mailbox mailbox;
@@ -409,6 +410,11 @@ final class Stage {
         @Override
         public void left(Phase phase, long length) {
             phases.put(phase, Duration.ofNanos(length));
+        }
+
+        @Override
+        public void committed(long length) {
+            commitLatencies.add(Duration.ofNanos(length));
         }
 
         @Override

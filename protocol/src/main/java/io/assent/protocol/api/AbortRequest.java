@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param message the initiator's explanation, which is included in the abort reason
  * @param branches the branches known to the initiator, in the same format as in a commit request; listed branches are
- *     told to abort even if they are not enlisted
+ *     sent ABORT even if they are not enlisted
  */
 public record AbortRequest(
         @Nullable String message, @Nullable List<@Nullable CommitBranch> branches) {
 
-    /** Creates a request that lists no branches, so that only enlisted branches are told to abort. */
+    /** Creates a request that lists no branches, so that only enlisted branches are sent ABORT. */
     public AbortRequest(@Nullable String message) {
         this(message, null);
     }

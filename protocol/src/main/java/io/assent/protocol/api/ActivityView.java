@@ -26,6 +26,7 @@ public record ActivityView(
      * @param nodes the number of nodes that have data for the interval; a node has none from before its last start
      * @param committed the number of transactions that finished as committed
      * @param aborted the number of transactions that finished as aborted
+     * @param commit the time from a commit request until the last acknowledgement; null if nothing was measured
      * @param voting the time spent waiting for votes or for a one-phase commit; null if nothing was measured
      * @param decision the time spent persisting a decision; null if nothing was measured
      * @param acknowledgement the time spent waiting for acknowledgements of a commit or pre-commit; null if nothing was
@@ -36,6 +37,7 @@ public record ActivityView(
             int nodes,
             long committed,
             long aborted,
+            @Nullable Latency commit,
             @Nullable Latency voting,
             @Nullable Latency decision,
             @Nullable Latency acknowledgement) {}
