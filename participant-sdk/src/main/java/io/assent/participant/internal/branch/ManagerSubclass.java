@@ -40,6 +40,9 @@ final class ManagerSubclass {
         return !AopUtils.isAopProxy(manager)
                 && !(manager instanceof Factory)
                 && !Modifier.isFinal(manager.getClass().getModifiers())
+                && !manager.getClass().isSealed()
+                && Arrays.stream(manager.getClass().getDeclaredConstructors())
+                        .anyMatch(constructor -> !Modifier.isPrivate(constructor.getModifiers()))
                 && Arrays.stream(ReflectionUtils.getAllDeclaredMethods(manager.getClass()))
                         .filter(ManagerSubclass::isIntercepted)
                         .noneMatch(method -> Modifier.isFinal(method.getModifiers()));

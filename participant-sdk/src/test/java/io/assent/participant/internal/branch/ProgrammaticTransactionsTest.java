@@ -1,0 +1,51 @@
+package io.assent.participant.internal.branch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+
+/** Which transaction managers are replaced. The parity suite tests how their transactions behave. */
+class ProgrammaticTransactionsTest {
+
+    private static final class FinalManager extends JdbcTransactionManager {}
+
+    static class ManagerWithFactory extends JdbcTransactionManager {
+        private ManagerWithFactory() {}
+    }
+
+    private static AbstractPlatformTransactionManager observe(AbstractPlatformTransactionManager manager) {
+        return ProgrammaticTransactions.observe("manager", manager, new UnitsOfWork(Optional::empty));
+    }
+
+    @Test
+    void replacementKeepsTheClassTheConfigurationAndTheListeners() {
+        DataSource dataSource = new DriverManagerDataSource();
+        TransactionExecutionListener listener = new TransactionExecutionListener() {};
+        JdbcTransactionManager manager = new JdbcTransactionManager(dataSource);
+        manager.setDefaultTimeout(7);
+        manager.addListener(listener);
+
+        assertThat(observe(manager)).isNotSameAs(manager).isInstanceOfSatisfying(JdbcTransactionManager.class, copy -> {
+            assertThat(copy.getDataSource()).isSameAs(dataSource);
+            assertThat(copy.getDefaultTimeout()).isEqualTo(7);
+            assertThat(copy.getTransactionExecutionListeners()).contains(listener);
+        });
+    }
+
+    @Test
+    void managerThatCannotBeExtendedIsKeptAndStillObserved() {
+        for (JdbcTransactionManager manager : List.of(new FinalManager(), new ManagerWithFactory())) {
+            assertThat(observe(manager)).isSameAs(manager);
+            assertThat(manager.getTransactionExecutionListeners())
+                    .singleElement()
+                    .isInstanceOf(BranchListener.class);
+        }
+    }
+}
