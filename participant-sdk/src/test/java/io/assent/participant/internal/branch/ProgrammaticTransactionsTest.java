@@ -14,10 +14,10 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 /** Which transaction managers are replaced. The parity suite tests how their transactions behave. */
 class ProgrammaticTransactionsTest {
 
-    private static final class FinalManager extends JdbcTransactionManager {}
+    private static final class FinalSubclass extends JdbcTransactionManager {}
 
-    static class ManagerWithFactory extends JdbcTransactionManager {
-        private ManagerWithFactory() {}
+    static class SubclassWithFactory extends JdbcTransactionManager {
+        private SubclassWithFactory() {}
     }
 
     private static AbstractPlatformTransactionManager observe(AbstractPlatformTransactionManager manager) {
@@ -41,7 +41,7 @@ class ProgrammaticTransactionsTest {
 
     @Test
     void managerThatCannotBeExtendedIsKeptAndStillObserved() {
-        for (JdbcTransactionManager manager : List.of(new FinalManager(), new ManagerWithFactory())) {
+        for (JdbcTransactionManager manager : List.of(new FinalSubclass(), new SubclassWithFactory())) {
             assertThat(observe(manager)).isSameAs(manager);
             assertThat(manager.getTransactionExecutionListeners())
                     .singleElement()
