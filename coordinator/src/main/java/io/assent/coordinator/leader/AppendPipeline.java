@@ -184,6 +184,7 @@ final class AppendPipeline {
             case LogRecord.Forgotten r -> 64;
             case LogRecord.Acceptors r -> 64 + 128 * r.acceptors().size();
             case LogRecord.Holders r -> 64 + 80 * r.replicas().size();
+            case LogRecord.Version r -> 64;
         };
     }
 

@@ -45,6 +45,7 @@ public class GroupState {
     private volatile List<EarlierIncarnation> earlier = List.of();
     private volatile Horizon horizon = Horizon.NONE;
     private volatile long lastTerm;
+    private volatile int version = ClusterVersion.ORIGINAL;
 
     /**
      * A transaction that was begun with an idempotency key.
@@ -74,6 +75,11 @@ public class GroupState {
     /** Returns the term of the last applied entry, or 0 if no entry has been applied. */
     public long lastTerm() {
         return lastTerm;
+    }
+
+    /** Returns the {@linkplain ClusterVersion cluster version} whose formats this group may use. */
+    public int version() {
+        return version;
     }
 
     /** Returns the horizon. All transactions born at or before it have been forgotten. */
@@ -237,6 +243,10 @@ public class GroupState {
                 holders.addAll(r.replicas());
                 yield Known.APPLIED;
             }
+            case LogRecord.Version r -> {
+                version = Math.max(version, r.version());
+                yield Known.APPLIED;
+            }
             case LogRecord.OfTransaction r -> applyToTransaction(r, entryTerm);
         };
         advance(entryTerm);
@@ -331,6 +341,7 @@ public class GroupState {
         restored.keys().forEach(transactions.keys()::put);
         restored.acceptors().forEach(acceptors::put);
         holders.addAll(restored.holders());
+        version = restored.version();
         lastTerm = restored.lastTerm();
     }
 }

@@ -31,8 +31,11 @@ public final class GroupStateCodec {
     /** The format written for a group that was never restored from a backup, so that older versions can read it. */
     private static final int FORMAT_WITHOUT_EARLIER_INCARNATIONS = 2;
 
-    /** The latest format, which adds the earlier incarnations. */
-    private static final int LATEST_FORMAT = 3;
+    /** The last format of cluster version 0, which adds the earlier incarnations. */
+    private static final int FORMAT_WITHOUT_VERSION = 3;
+
+    /** The format of every later cluster version. It adds the version. */
+    private static final int LATEST_FORMAT = 4;
 
     private GroupStateCodec() {}
 
@@ -43,7 +46,8 @@ public final class GroupStateCodec {
      */
     public static void write(GroupState state, DataOutput out) throws IOException {
         List<EarlierIncarnation> earlier = state.earlier();
-        out.writeByte(earlier.isEmpty() ? FORMAT_WITHOUT_EARLIER_INCARNATIONS : LATEST_FORMAT);
+        int format = formatOf(state);
+        out.writeByte(format);
         out.writeShort(state.group());
         LogRecord.Founded founded = state.founded();
         out.writeBoolean(founded != null);
@@ -61,12 +65,22 @@ public final class GroupStateCodec {
         });
         writeFinished(out, state.finished());
         RecordFields.writeAll(out, state.holders(), DataOutput::writeUTF);
-        if (!earlier.isEmpty()) {
+        if (format >= FORMAT_WITHOUT_VERSION) {
             RecordFields.writeAll(out, earlier, (to, before) -> {
                 LogRecordCodec.writeFounded(to, before.founded());
                 to.writeLong(before.lastTerm());
             });
         }
+        if (format == LATEST_FORMAT) {
+            out.writeShort(state.version());
+        }
+    }
+
+    private static int formatOf(GroupState state) {
+        if (state.version() > ClusterVersion.ORIGINAL) {
+            return LATEST_FORMAT;
+        }
+        return state.earlier().isEmpty() ? FORMAT_WITHOUT_EARLIER_INCARNATIONS : FORMAT_WITHOUT_VERSION;
     }
 
     /**
@@ -100,10 +114,14 @@ public final class GroupStateCodec {
         readFinished(in, state.finished());
         List<String> holders =
                 format == FORMAT_WITHOUT_HOLDERS ? List.of() : RecordFields.readAll(in, DataInput::readUTF);
-        List<EarlierIncarnation> earlier = format < LATEST_FORMAT
+        List<EarlierIncarnation> earlier = format < FORMAT_WITHOUT_VERSION
                 ? List.of()
                 : RecordFields.readAll(in, from -> new EarlierIncarnation(readFounded(from), from.readLong()));
-        state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, keys, acceptors, holders));
+        int version = format < LATEST_FORMAT
+                ? ClusterVersion.ORIGINAL
+                : ClusterVersion.requireSupported(in.readUnsignedShort());
+        state.restore(
+                new Restored(founded, earlier, horizon, lastTerm, marks, open, keys, acceptors, holders, version));
         return state;
     }
 
@@ -122,7 +140,8 @@ public final class GroupStateCodec {
             List<OpenTransaction> open,
             NavigableMap<String, GroupState.KeyedBegin> keys,
             SortedMap<Long, AcceptorList> acceptors,
-            List<String> holders) {}
+            List<String> holders,
+            int version) {}
 
     private static void writeOpen(DataOutput out, OpenTransaction transaction) throws IOException {
         RecordFields.writeId(out, transaction.id());

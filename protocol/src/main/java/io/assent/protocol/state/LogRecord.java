@@ -150,6 +150,14 @@ public sealed interface LogRecord {
     }
 
     /**
+     * Raises the group's {@linkplain ClusterVersion cluster version}. A leader may write this record only after every
+     * node has persisted the version, because a node that does not support it cannot read the record.
+     *
+     * @param version the new version; ignored unless it is above the current one
+     */
+    record Version(int version) implements LogRecord {}
+
+    /**
      * Advances the horizon. All transactions born at or before it are finished and are removed from the state.
      *
      * @param horizon the new horizon; ignored unless it is above the current one

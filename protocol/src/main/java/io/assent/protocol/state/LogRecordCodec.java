@@ -68,7 +68,30 @@ public final class LogRecordCodec {
 
     private static void write(DataOutput out, LogRecord record) throws IOException {
         switch (record) {
+            case LogRecord.OfTransaction r -> writeOfTransaction(out, r);
             case LogRecord.Founded r -> writeFounded(out, r);
+            case LogRecord.Forgotten r -> {
+                out.writeByte(11);
+                RecordFields.writeHorizon(out, r.horizon());
+                writeMark(out, r.mark());
+            }
+            case LogRecord.Acceptors r -> {
+                out.writeByte(13);
+                writeAcceptors(out, r.acceptors());
+            }
+            case LogRecord.Holders r -> {
+                out.writeByte(14);
+                RecordFields.writeAll(out, r.replicas(), DataOutput::writeUTF);
+            }
+            case LogRecord.Version r -> {
+                out.writeByte(15);
+                out.writeShort(r.version());
+            }
+        }
+    }
+
+    private static void writeOfTransaction(DataOutput out, LogRecord.OfTransaction record) throws IOException {
+        switch (record) {
             case LogRecord.Enrolled r -> writeEnrolled(out, r);
             case LogRecord.Decided r -> {
                 writeHeader(out, 3, r);
@@ -108,19 +131,6 @@ public final class LogRecordCodec {
                 out.writeUTF(r.participant());
                 out.writeUTF(r.operator());
             }
-            case LogRecord.Forgotten r -> {
-                out.writeByte(11);
-                RecordFields.writeHorizon(out, r.horizon());
-                writeMark(out, r.mark());
-            }
-            case LogRecord.Acceptors r -> {
-                out.writeByte(13);
-                writeAcceptors(out, r.acceptors());
-            }
-            case LogRecord.Holders r -> {
-                out.writeByte(14);
-                RecordFields.writeAll(out, r.replicas(), DataOutput::writeUTF);
-            }
         }
     }
 
@@ -152,6 +162,7 @@ public final class LogRecordCodec {
                         RecordFields.readId(in), readMembers(in), Outcome.ofCode(in.readUnsignedByte()), in.readLong());
             case 13 -> new LogRecord.Acceptors(readAcceptors(in));
             case 14 -> new LogRecord.Holders(RecordFields.readAll(in, DataInput::readUTF));
+            case 15 -> new LogRecord.Version(ClusterVersion.requireSupported(in.readUnsignedShort()));
             default ->
                 throw new IllegalArgumentException(
                         "The log contains a record of unknown kind " + kind + ": run a newer version");

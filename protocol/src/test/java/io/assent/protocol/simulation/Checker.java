@@ -143,6 +143,7 @@ final class Checker {
             case LogRecord.HeuristicResolved r -> {}
             case LogRecord.Acceptors r -> {}
             case LogRecord.Holders r -> {}
+            case LogRecord.Version r -> {}
             case LogRecord.Founded r -> {}
         }
     }

@@ -167,7 +167,7 @@ class GroupStateCodecTest {
     @Test
     void aNewerFormatIsRefusedAndSaysWhatToDo() {
         byte[] bytes = snapshot(founded());
-        bytes[0] = 4;
+        bytes[0] = 99;
         assertThatIllegalArgumentException().isThrownBy(() -> restored(bytes)).withMessageContaining("newer version");
     }
 }

@@ -65,6 +65,7 @@ class LogRecordCodecTest {
                 new LogRecord.HeuristicReported(T, "a", HeuristicKind.HAZARD),
                 new LogRecord.HeuristicResolved(T, "a", "olga"),
                 new LogRecord.Holders(List.of("n1", "n2~0123456789")),
+                new LogRecord.Version(ClusterVersion.RETENTION),
                 new LogRecord.Forgotten(
                         new Horizon(0xffff_ffffL, 0xffff_ffffL), new BirthMark(99, new Horizon(0xffff_ffffL, 1))));
     }
