@@ -108,6 +108,13 @@ public final class Branches implements AutoCloseable {
         return Optional.ofNullable(live.get(transaction));
     }
 
+    /** Returns whether this instance has a working or in-doubt branch of the transaction. */
+    public boolean isBusyWith(TransactionId transaction) {
+        return find(transaction)
+                .filter(branch -> branch.work().isPresent() || branch.inDoubt().isPresent())
+                .isPresent();
+    }
+
     /** Returns all branches that this instance holds. */
     List<LiveBranch> all() {
         return List.copyOf(live.values());
@@ -169,6 +176,11 @@ public final class Branches implements AutoCloseable {
     /** Rejects new branches from now on, for shutdown. Calls may still join an existing branch. */
     void beginShutdown() {
         shuttingDown = true;
+    }
+
+    /** Accepts new branches again, after a stopped application context has been restarted. */
+    void endShutdown() {
+        shuttingDown = false;
     }
 
     /** Returns whether new branches are rejected because of a shutdown. */
