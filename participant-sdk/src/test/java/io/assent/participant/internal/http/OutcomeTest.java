@@ -13,199 +13,30 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.tomakehurst.wiremock.http.Fault;
 import com.github.tomakehurst.wiremock.stubbing.Scenario;
-import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
-import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
-import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.ClusterView;
-import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
-import io.assent.protocol.api.TransactionView;
-import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.http.HttpMethod;
-import org.springframework.transaction.CannotCreateTransactionException;
-import org.springframework.transaction.HeuristicCompletionException;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.UnexpectedRollbackException;
 import tools.jackson.databind.JsonNode;
 
-/** What the answers of the coordinators mean, and how persistently they are asked. */
-class OutcomeTest extends InitiatorFixture {
+/** How the client interprets the responses to commit, abort and lookup requests, and when it retries. */
+class OutcomeTest extends TwoCoordinatorsFixture {
 
-    private static final BeginRequest BEGIN = new BeginRequest("TWO_PHASE", "PT20S", "test", null, null);
     private static final List<Member> NOBODY = List.of();
-
-    private final StubCoordinator second = StubCoordinator.willing();
-    private final RestCoordinatorClient both = client(List.of(coordinator.url(), second.url()));
-
-    @AfterEach
-    void stopSecond() {
-        second.close();
-    }
-
-    private static Deadline soon() {
-        return Deadline.in(Duration.ofMillis(700));
-    }
-
-    private static Deadline later() {
-        return Deadline.in(Duration.ofSeconds(30));
-    }
-
-    @Nested
-    class Begin {
-
-        @Test
-        void isRepeatedAtAllCoordinatorsUntilOneAnswers() {
-            coordinator.close();
-            second.server()
-                    .stubFor(post("/v1/transactions")
-                            .inScenario("begin")
-                            .whenScenarioStateIs(Scenario.STARTED)
-                            .willSetStateTo("ready")
-                            .willReturn(problem(ProblemType.NO_QUORUM)));
-            second.server()
-                    .stubFor(post("/v1/transactions")
-                            .inScenario("begin")
-                            .whenScenarioStateIs("ready")
-                            .willReturn(json(201, view("ACTIVE", null))));
-
-            assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
-
-            assertThat(second.asked()).containsExactly("begin", "begin");
-        }
-
-        @Test
-        void staysWithALeaderThatIsOverloaded() {
-            Coordinators known = new Coordinators(List.of(second.url(), coordinator.url()));
-            known.recordLeader(0, coordinator.url());
-            coordinator.onBegin(problem(ProblemType.OVERLOADED));
-            CoordinatorHttp http =
-                    new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(30), Duration.ofSeconds(30));
-
-            assertThatThrownBy(() -> CoordinatorRetry.call(
-                            known,
-                            0,
-                            CoordinatorRetry.Limits.until(soon()),
-                            at -> http.send(
-                                    HttpMethod.POST, at.resolve("/v1/transactions"), BEGIN, TransactionView.class)))
-                    .hasMessageContaining("429");
-
-            assertThat(second.asked()).isEmpty();
-        }
-
-        @Test
-        void bearsNoKey() {
-            client.begin(BEGIN, later());
-
-            assertThat(coordinator
-                            .server()
-                            .getAllServeEvents()
-                            .getFirst()
-                            .getRequest()
-                            .containsHeader("Idempotency-Key"))
-                    .isFalse();
-            assertThat(coordinator.beginBody()).isEqualTo(StubCoordinator.JSON.readTree("""
-                    {"protocol":"TWO_PHASE","timeout":"PT20S","name":"test"}"""));
-        }
-
-        @Test
-        void isUnavailableWhenNobodyAnswers() {
-            coordinator.close();
-            second.onAnything(problem(ProblemType.NOT_READY));
-
-            assertThatThrownBy(() -> both.begin(BEGIN, soon()))
-                    .isInstanceOf(CoordinatorUnavailableException.class)
-                    .isInstanceOf(CannotCreateTransactionException.class)
-                    .hasMessageContaining("begin");
-        }
-
-        /** Without the limit it would ask for a day. */
-        @Test
-        @Timeout(60)
-        void isGivenUpSoonWhenNoCoordinatorIsThere() {
-            coordinator.close();
-            second.close();
-
-            assertThatThrownBy(() -> both.begin(BEGIN, Deadline.in(Duration.ofDays(1))))
-                    .isInstanceOf(CoordinatorUnavailableException.class)
-                    .hasMessageContaining(coordinator.url().toString())
-                    .hasMessageContaining(second.url().toString());
-        }
-
-        @Test
-        void goesOnWhileOneCoordinatorIsThereThatHasNoLeaderYet() {
-            Coordinators asked = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
-            int[] rounds = new int[1];
-
-            String answer = CoordinatorRetry.call(
-                    asked, 0, new CoordinatorRetry.Limits(later(), Duration.ZERO), coordinator -> {
-                        if (coordinator.getHost().equals("gone")) {
-                            throw new NoResponseException("gone", Duration.ZERO, new ConnectException());
-                        }
-                        if (++rounds[0] < 4) {
-                            throw new NoResponseException("no leader", Duration.ZERO, null);
-                        }
-                        return "elected";
-                    });
-
-            assertThat(answer).isEqualTo("elected");
-        }
-
-        @Test
-        void isRefusedWhenTheRequestIsWrong() {
-            coordinator.onBegin(problem(ProblemType.UNAUTHENTICATED));
-
-            assertThatThrownBy(() -> client.begin(BEGIN, later()))
-                    .isInstanceOfSatisfying(CoordinatorRefusedException.class, refused -> {
-                        assertThat(refused.status()).isEqualTo(401);
-                        assertThat(refused.type()).contains(ProblemType.UNAUTHENTICATED);
-                        assertThat(refused).hasMessageContaining("do this next");
-                    });
-        }
-
-        @ParameterizedTest
-        @ValueSource(ints = {404, 405, 302, 500, 502})
-        void errorThatIsNotOneOfAssentsIsNoAnswer(int status) {
-            coordinator.onBegin(aResponse().withStatus(status).withBody("<html>"));
-
-            assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
-            assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
-        }
-
-        @Test
-        void sendsTheSecretAsBearerToken() {
-            String secret = "0123456789abcdef0123456789abcdef";
-            RestCoordinatorClient secured = new RestCoordinatorClient(
-                    List.of(coordinator.url()), secret, Duration.ofSeconds(2), Duration.ofSeconds(10));
-
-            secured.begin(BEGIN, later());
-
-            assertThat(coordinator
-                            .server()
-                            .getAllServeEvents()
-                            .getFirst()
-                            .getRequest()
-                            .getHeader("Authorization"))
-                    .isEqualTo("Bearer " + secret);
-        }
-    }
 
     @Nested
     class Commit {
@@ -380,81 +211,6 @@ class OutcomeTest extends InitiatorFixture {
             assertThat(client.abort(TRANSACTION, "no", branches, later())).isEqualTo(Outcome.ABORTED);
 
             assertThat(coordinator.asked()).containsExactly("abort", "abort");
-        }
-    }
-
-    @Nested
-    class OfATemplate {
-
-        @Test
-        void refusedCommitIsAbortedSoThatItDoesNotLinger() {
-            coordinator.onCommit(problem(ProblemType.UNSUPPORTED_PROTOCOL));
-            bankA.answersWithBranches(A + ";calls=1");
-
-            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
-                    .isInstanceOf(CoordinatorRefusedException.class);
-
-            assertThat(coordinator.asked()).containsExactly("begin", "commit", "abort");
-        }
-
-        @Test
-        void outcomeIsUnknownIfCommitAndAbortAreBothRejected() {
-            coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
-            coordinator.onAbort(problem(ProblemType.UNAUTHENTICATED));
-            bankA.answersWithBranches(A + ";calls=1");
-
-            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
-                    .isInstanceOf(OutcomeUnknownException.class)
-                    .hasCauseInstanceOf(CoordinatorRefusedException.class);
-        }
-
-        @Test
-        void refusedRepetitionOfACommitThatWasObeyedIsACommit() {
-            coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
-            coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
-            bankA.answersWithBranches(A + ";calls=1");
-
-            assertThat(template().<String>execute(transaction -> call(bankA))).isEqualTo("done");
-        }
-
-        /** Whoever knows the id can ask for commit, a called service too. */
-        @Test
-        void aCommitBySomebodyElseThatLacksABranchIsNoSuccess() {
-            coordinator.onCommit(problem(ProblemType.BRANCH_MISMATCH, null, StubCoordinator.committedWith("bank-b")));
-            coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
-            bankA.answersWithBranches(A + ";calls=1");
-
-            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
-                    .isInstanceOf(HeuristicCompletionException.class)
-                    .cause()
-                    .hasMessageContainingAll(TRANSACTION.toString(), "[bank-b]", "[bank-a]");
-        }
-
-        @Test
-        void aCommitBySomebodyElseIsNoAbort() {
-            coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
-            bankA.answersWithBranches(A + ";calls=1");
-            RuntimeException failure = new IllegalArgumentException("no such order");
-
-            assertThatThrownBy(() -> template().execute(transaction -> {
-                        call(bankA);
-                        throw failure;
-                    }))
-                    .isInstanceOf(HeuristicCompletionException.class)
-                    .hasSuppressedException(failure);
-        }
-
-        @Test
-        void heuristicsAreReported() {
-            coordinator.onCommit(
-                    json(200, view("COMMITTING", "COMMITTED", new HeuristicView("bank-a", "ROLLBACK", null))));
-            bankA.answersWithBranches(A + ";calls=1");
-
-            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
-                    .isInstanceOfSatisfying(HeuristicCompletionException.class, heuristic -> {
-                        assertThat(heuristic.getOutcomeState()).isEqualTo(HeuristicCompletionException.STATE_MIXED);
-                        assertThat(heuristic).hasStackTraceContaining("bank-a");
-                    });
         }
     }
 

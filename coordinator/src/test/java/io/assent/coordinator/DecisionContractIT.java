@@ -1,0 +1,229 @@
+package io.assent.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.protocol.Protocol;
+import io.assent.protocol.api.ProblemType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.test.web.server.LocalServerPort;
+
+/** The responses of a real coordinator to commit, abort and resolution requests. */
+class DecisionContractIT extends SingleNodeFixture {
+
+    DecisionContractIT(@LocalServerPort int port) {
+        super(port);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void commitWaitsForEveryAcknowledgement(Protocol protocol) {
+        String id = begin(protocol);
+
+        Api.Reply reply =
+                commit(id, branch("a", protocol), branch("b", protocol)).expect(200);
+
+        assertThat(reply.text("/state")).isEqualTo("COMMITTED");
+        assertThat(reply.text("/outcome")).isEqualTo("COMMITTED");
+        assertThat(reply.text("/branches/1/participant")).isEqualTo("b");
+        assertThat(reply.text("/branches/1/vote")).isEqualTo("YES");
+        assertThat(reply.text("/branches/1/state")).isEqualTo("COMMITTED");
+        assertThat(reply.text("/decidedAt")).endsWith("Z");
+        commit(id, branch("b", protocol), branch("a", protocol)).expect(200);
+        Api.Reply mismatch = commit(id, branch("a", protocol)).expect(ProblemType.BRANCH_MISMATCH);
+        assertThat(mismatch.text("/current/outcome")).isEqualTo("COMMITTED");
+        api.post(path(id, "abort"), "").expect(ProblemType.ALREADY_COMMITTED);
+    }
+
+    @Test
+    void commitAnswersTheDecisionWhenThatIsAskedForOrTheWaitIsOver() {
+        participant.isSilent("slow", "COMMIT");
+        String id = begin();
+        String other = begin();
+
+        Api.Reply decided = api.post(path(id, "commit"), "{'branches':[" + branch("slow") + "],'await':'DECISION'}");
+        assertThat(decided.expect(200).text("/state")).isEqualTo("COMMITTING");
+        Api.Reply waited = api.post(path(other, "commit"), "{'branches':[" + branch("slow") + "],'wait':'PT1S'}");
+        assertThat(waited.expect(200).text("/state")).isEqualTo("COMMITTING");
+
+        participant.recovers("slow", "COMMIT");
+        await().atMost(PATIENCE)
+                .until(() -> api.get("/v1/transactions/" + id).text("/state").equals("COMMITTED"));
+    }
+
+    @Test
+    void acceptedMeansUndecided() {
+        participant.isSilent("mute", "PREPARE");
+        String id = begin();
+
+        Api.Reply reply = api.post(path(id, "commit"), "{'branches':[" + branch("mute") + "],'wait':'PT0.2S'}");
+
+        assertThat(reply.expect(202).body().path("outcome").isNull()).isTrue();
+        assertThat(reply.text("/state")).isEqualTo("PREPARING");
+        participant.recovers("mute", "PREPARE");
+        api.post(path(id, "commit"), "").expect(200);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anAbortSaysWhy(Protocol protocol) {
+        participant.replies("poor", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'insufficient funds'}");
+        String id = begin(protocol);
+
+        Api.Reply reply =
+                commit(id, branch("a", protocol), branch("poor", protocol)).expect(ProblemType.TRANSACTION_ABORTED);
+
+        assertThat(reply.text("/reason/code")).isEqualTo("VOTE_NO");
+        assertThat(reply.text("/reason/branch")).isEqualTo("poor");
+        assertThat(reply.text("/reason/message")).isEqualTo("insufficient funds");
+        assertThat(api.get("/v1/transactions/" + id).expect(200).text("/reason/code"))
+                .isEqualTo("VOTE_NO");
+        commit(id, branch("a", protocol), branch("poor", protocol)).expect(ProblemType.TRANSACTION_ABORTED);
+        api.post(path(id, "abort"), "").expect(200);
+    }
+
+    @Test
+    void aHandedOverNoAbortsAndAHandedOverYesNeedsNoPrepare() {
+        String refused = begin();
+        assertThat(commit(refused, branch("a").replace("}", ",'vote':'NO'}"))
+                        .expect(ProblemType.TRANSACTION_ABORTED)
+                        .text("/reason/code"))
+                .isEqualTo("VOTE_NO");
+
+        participant.isSilent("prepared", "PREPARE");
+        commit(begin(), branch("prepared").replace("}", ",'vote':'YES'}")).expect(200);
+    }
+
+    @Test
+    void anotherSetThanTheEnlistedOneAborts() {
+        String missing = begin();
+        api.post(path(missing, "branches"), branch("a")).expect(201);
+        String unknown = begin();
+
+        assertThat(commit(missing, branch("b"))
+                        .expect(ProblemType.TRANSACTION_ABORTED)
+                        .text("/reason/code"))
+                .isEqualTo("BRANCH_MISMATCH");
+        assertThat(commit(unknown, "{'participant':'z'}")
+                        .expect(ProblemType.TRANSACTION_ABORTED)
+                        .text("/reason/code"))
+                .isEqualTo("BRANCH_MISMATCH");
+    }
+
+    @Test
+    void commitOfNothingMustSaySo() {
+        String id = begin();
+
+        api.post(path(id, "commit"), "").expect(ProblemType.NO_BRANCHES);
+        commit(id).expect(200);
+    }
+
+    @Test
+    void aTransactionThatIsNotCommittedInTimeAborts() {
+        String id =
+                api.post("/v1/transactions", "{'timeout':'PT0.1S'}").expect(201).text("/id");
+
+        await().atMost(PATIENCE)
+                .until(() -> api.get("/v1/transactions/" + id).text("/outcome").equals("ABORTED"));
+        assertThat(commit(id).expect(ProblemType.TRANSACTION_ABORTED).text("/reason/code"))
+                .isEqualTo("TIMEOUT");
+    }
+
+    @Test
+    void aVoteThatIsMissingAtTheDeadlineNamesItsBranch() {
+        participant.isSilent("gone", "PREPARE");
+        String id =
+                api.post("/v1/transactions", "{'timeout':'PT0.5S'}").expect(201).text("/id");
+
+        Api.Reply reply = commit(id, branch("a"), branch("gone")).expect(ProblemType.TRANSACTION_ABORTED);
+
+        assertThat(reply.text("/reason/code")).isEqualTo("UNREACHABLE");
+        assertThat(reply.text("/reason/branch")).isEqualTo("gone");
+    }
+
+    @Test
+    void abortTakesTheInitiatorsWords() {
+        String id = begin();
+
+        Api.Reply reply =
+                api.post(path(id, "abort"), "{'message':'changed my mind'}").expect(200);
+
+        assertThat(reply.text("/outcome")).isEqualTo("ABORTED");
+        assertThat(reply.text("/reason/code")).isEqualTo("INITIATOR");
+        assertThat(reply.text("/reason/message")).isEqualTo("changed my mind");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void abortIsToldAtOnceToAParticipantThatNobodyEnlisted(Protocol protocol) {
+        String id = api.post("/v1/transactions", "{'protocol':'" + protocol + "','timeout':'PT24H'}")
+                .expect(201)
+                .text("/id");
+
+        api.post(path(id, "abort"), "{'branches':[" + branch("unheard") + ",{'participant':'wrong','endpoint':'x'}]}")
+                .expect(200);
+
+        await().atMost(PATIENCE).until(() -> participant.got(id, "unheard", "ABORT"));
+        api.post(path(id, "abort"), "{'branches':[" + branch("later") + "]}").expect(200);
+        await().atMost(PATIENCE).until(() -> participant.got(id, "later", "ABORT"));
+    }
+
+    @Test
+    void abortIsAcceptedWhileOnlyTheParticipantKnowsTheOutcome() {
+        participant.isSilent("single", "COMMIT_ONE_PHASE");
+        participant.isSilent("single", "INQUIRE");
+        String id = begin();
+        String one = branch("single").replace("}", ",'onePhase':true}");
+        api.post(path(id, "commit"), "{'branches':[" + one + "],'wait':'PT0.3S'}")
+                .expect(202);
+
+        Api.Reply reply = api.post(path(id, "abort"), "").expect(202);
+
+        assertThat(reply.body().path("outcome").isNull()).isTrue();
+        participant.recovers("single", "COMMIT_ONE_PHASE");
+        api.post(path(id, "commit"), "").expect(200);
+    }
+
+    @Test
+    void heuristicsAreShown() {
+        participant.replies("rogue", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+        String id = begin();
+
+        commit(id, branch("rogue"), branch("a")).expect(200);
+
+        await().atMost(PATIENCE)
+                .until(() -> api.get("/v1/transactions/" + id)
+                        .text("/heuristics/0/kind")
+                        .equals("ROLLBACK"));
+        assertThat(api.get("/v1/transactions/" + id).text("/heuristics/0/branch"))
+                .isEqualTo("rogue");
+    }
+
+    @Test
+    void whatAnOperatorResolvesNeedsNobodyAnyMore() {
+        participant.replies("rogue", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+        participant.isSilent("lost", "COMMIT");
+        String id = begin();
+        api.post(path(id, "commit"), "{'branches':[" + branch("rogue") + "," + branch("lost") + "],'await':'DECISION'}")
+                .expect(200);
+        await().atMost(PATIENCE).until(() -> needsSomebody(id));
+
+        String told = "{'branch':'rogue','outcome':'COMMITTED','by':'anna','reason':'booked by hand'}";
+        await().atMost(PATIENCE)
+                .until(() -> api.post(path(id, "resolution"), told).status() == 200);
+        api.post(path(id, "resolution"), told.replace("rogue", "lost")).expect(200);
+
+        assertThat(needsSomebody(id)).isFalse();
+        Api.Reply resolved = api.get("/v1/transactions/" + id).expect(200);
+        assertThat(resolved.text("/state")).isEqualTo("COMMITTED");
+        assertThat(resolved.body().at("/heuristics/0/resolved").asBoolean()).isTrue();
+        api.post(path(id, "resolution"), told.replace("rogue", "a")).expect(ProblemType.NOTHING_TO_RESOLVE);
+    }
+
+    private boolean needsSomebody(String id) {
+        Api.Reply stuck = api.get("/v1/transactions?attention=ANY&limit=500");
+        return stuck.expect(200).response().body().contains(id);
+    }
+}
