@@ -12,12 +12,14 @@ import io.assent.coordinator.leader.RuntimeProperties;
 import io.assent.coordinator.leader.RuntimeSettings;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.membership.Joining;
+import io.assent.coordinator.membership.VersionTask;
 import io.assent.coordinator.node.ProcessEnd;
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.PaxosCommit;
 import io.assent.coordinator.paxos.network.AcceptorsByGroup;
 import io.assent.coordinator.paxos.network.OwnAcceptors;
 import io.assent.coordinator.raft.LogProperties;
+import io.assent.coordinator.raft.MarkerVersion;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.raft.Topology;
 import io.assent.coordinator.routing.ClusterLayout;
@@ -30,15 +32,21 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.event.EventListener;
 
 /** Assembles the engine: the replicated logs and a runtime for each hosted group, connected to message delivery. */
 @Configuration(proxyBeanMethods = false)
 class EngineConfiguration {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EngineConfiguration.class);
 
     /** The log address of a standalone node, which no peer needs to reach: any free loopback port. */
     private static final String UNREACHABLE = "127.0.0.1:0";
@@ -90,6 +98,11 @@ class EngineConfiguration {
                 cluster.restore());
     }
 
+    @Bean
+    MarkerVersion storedVersion(NodeProperties node, LogProperties properties) {
+        return new MarkerVersion(node.dataDir(), properties.marker());
+    }
+
     /** Exposes only the logs, so that transaction processing does not depend on the Raft node. */
     @Bean
     Logs logs(RaftNode node) {
@@ -126,7 +139,22 @@ class EngineConfiguration {
     }
 
     @Bean
-    EngineLifecycle engineLifecycle(RaftNode node, HostedGroups groups, OwnAcceptors acceptors, Joining joining) {
-        return new EngineLifecycle(node, groups, acceptors, joining, layout.isAlone());
+    EngineLifecycle engineLifecycle(
+            RaftNode node,
+            HostedGroups groups,
+            OwnAcceptors acceptors,
+            Joining joining,
+            MarkerVersion storedVersion,
+            VersionTask versionTask) {
+        return new EngineLifecycle(node, groups, acceptors, joining, storedVersion, versionTask);
+    }
+
+    @EventListener(ApplicationStartedEvent.class)
+    void logSingleNode() {
+        if (layout.isAlone()) {
+            LOG.info("Running as a single node. Acknowledged decisions are durable, but no transaction"
+                    + " can complete while this node is down. Configure three nodes in"
+                    + " assent.cluster.nodes to tolerate one node failure.");
+        }
     }
 }

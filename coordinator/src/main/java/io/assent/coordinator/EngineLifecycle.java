@@ -2,12 +2,12 @@ package io.assent.coordinator;
 
 import io.assent.coordinator.leader.GroupRuntime;
 import io.assent.coordinator.membership.Joining;
+import io.assent.coordinator.membership.VersionTask;
 import io.assent.coordinator.paxos.network.OwnAcceptors;
+import io.assent.coordinator.raft.MarkerVersion;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.routing.HostedGroups;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
@@ -24,21 +24,28 @@ import org.springframework.context.event.EventListener;
  */
 final class EngineLifecycle implements SmartLifecycle {
 
-    private static final Logger LOG = LoggerFactory.getLogger(EngineLifecycle.class);
     private static final int BEFORE_THE_WEB_SERVER = WebServerApplicationContext.START_STOP_LIFECYCLE_PHASE - 1_024;
 
     private final RaftNode node;
     private final HostedGroups groups;
     private final OwnAcceptors acceptors;
     private final Joining joining;
-    private final boolean singleNode;
+    private final MarkerVersion storedVersion;
+    private final VersionTask versionTask;
     private volatile boolean running;
 
-    EngineLifecycle(RaftNode node, HostedGroups groups, OwnAcceptors acceptors, Joining joining, boolean singleNode) {
+    EngineLifecycle(
+            RaftNode node,
+            HostedGroups groups,
+            OwnAcceptors acceptors,
+            Joining joining,
+            MarkerVersion storedVersion,
+            VersionTask versionTask) {
         this.node = node;
         this.acceptors = acceptors;
         this.joining = joining;
-        this.singleNode = singleNode;
+        this.storedVersion = storedVersion;
+        this.versionTask = versionTask;
         this.groups = groups;
     }
 
@@ -57,18 +64,15 @@ final class EngineLifecycle implements SmartLifecycle {
         runtimes().forEach(runtime -> runtime.start(node::fail));
         node.start();
         try {
+            storedVersion.open();
             joining.enter(node.outside());
             acceptors.start();
         } catch (RuntimeException e) {
             stop();
             throw e;
         }
+        versionTask.start();
         running = true;
-        if (singleNode) {
-            LOG.info("Running as a single node. Acknowledged decisions are durable, but no transaction"
-                    + " can complete while this node is down. Configure three nodes in"
-                    + " assent.cluster.nodes to tolerate one node failure.");
-        }
     }
 
     private Stream<GroupRuntime> runtimes() {
@@ -86,6 +90,7 @@ final class EngineLifecycle implements SmartLifecycle {
 
     @Override
     public void stop() {
+        versionTask.close();
         runtimes().forEach(GroupRuntime::close);
         acceptors.close();
         node.close();

@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.membership.InMemoryVersion;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
 import java.io.ByteArrayInputStream;
@@ -68,6 +69,11 @@ class FakeCoordinator {
     @Bean
     Logs logs(FakeGroup group) {
         return () -> List.of(group.log());
+    }
+
+    @Bean
+    InMemoryVersion storedVersion() {
+        return new InMemoryVersion();
     }
 
     /** A copy says what was asked for; of what is not applied yet there is none. */

@@ -82,6 +82,7 @@ class RouteAccessTest {
             Map.entry("POST /v1/cluster/groups/{group}/snapshot", "OPERATOR"),
             Map.entry("POST /v1/cluster/groups/{group}/leader", "OPERATOR"),
             Map.entry("POST /v1/cluster/members", "NODE"),
+            Map.entry("POST /v1/cluster/version", "NODE"),
             Map.entry("GET /v1/acceptor", "NODE"),
             Map.entry("POST /v1/acceptor/votes", "PARTICIPANT"),
             Map.entry("POST /v1/acceptor/relays", "NODE"),

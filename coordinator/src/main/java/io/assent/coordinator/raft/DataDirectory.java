@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.LockedDirectory;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ final class DataDirectory implements AutoCloseable {
             directory.check();
             if (localReplica.joins()) {
                 // Write the marker before any data, or the data would be mistaken for that of the lost replica.
-                directory.expectedMarker(true).write(directory.marker);
+                directory.newMarker(true, ClusterVersion.ORIGINAL, false).write(directory.marker);
             }
             if (localReplica.restores()) {
                 directory.restore();
@@ -73,7 +74,7 @@ final class DataDirectory implements AutoCloseable {
         if (backups != null) {
             Path staging = root.resolve("restored");
             new ClusterRestore(topology, localReplica.id(), backups).write(staging);
-            expectedMarker(false).write(marker);
+            newMarker(false, ClusterVersion.ORIGINAL, false).write(marker);
             FileSystemUtils.deleteRecursively(groupsDirectory());
             DurableFiles.moveInto(staging, groupsDirectory());
         }
@@ -96,8 +97,11 @@ final class DataDirectory implements AutoCloseable {
     /** Records in the marker that this node's groups now have data, unless the marker is already up to date. */
     void updateMarker() {
         try {
-            NodeMarker content = expectedMarker(false);
-            if (!content.equals(NodeMarker.read(marker))) {
+            NodeMarker stored = NodeMarker.read(marker);
+            NodeMarker content = stored == null
+                    ? newMarker(false, ClusterVersion.ORIGINAL, !localReplica.hasData())
+                    : newMarker(false, stored.version(), stored.newCluster());
+            if (!content.equals(stored)) {
                 content.write(marker);
             }
         } catch (IOException e) {
@@ -105,15 +109,16 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private NodeMarker expectedMarker(boolean entering) {
+    private NodeMarker newMarker(boolean entering, int version, boolean newCluster) {
         SortedMap<Integer, Set<String>> groups = new TreeMap<>();
         topology.hosted().forEach(group -> groups.put(group.number(), Set.copyOf(group.nodes())));
-        return new NodeMarker(topology.self(), localReplica.id(), groups, entering);
+        return new NodeMarker(topology.self(), localReplica.id(), groups, entering, version, newCluster);
     }
 
     private void check() throws IOException {
         Set<Integer> present = presentGroups();
-        Set<Integer> hosted = expectedMarker(false).groups().keySet();
+        Set<Integer> hosted =
+                topology.hosted().map(Topology.Group::number).collect(Collectors.toCollection(TreeSet::new));
         NodeMarker content = NodeMarker.read(marker);
         if (content != null) {
             checkMarker(content, hosted, present);

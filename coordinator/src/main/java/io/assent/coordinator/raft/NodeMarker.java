@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -26,13 +27,24 @@ import org.jspecify.annotations.Nullable;
  *     was not recorded
  * @param joining whether the replica has yet to join any group; if so, it has made no promises and its data may be
  *     missing
+ * @param version the cluster version that this node has persisted
+ * @param newCluster whether the node was created as a member of a new cluster and has persisted no version yet
  */
-record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> groups, boolean joining) {
+record NodeMarker(
+        String node,
+        String replica,
+        SortedMap<Integer, Set<String>> groups,
+        boolean joining,
+        int version,
+        boolean newCluster) {
 
-    /** The first format, which older versions can read. Written whenever the replica id equals the node id. */
+    /** The first format, written at cluster version 0 if the replica id equals the node id. */
     private static final String FORMAT_WITHOUT_REPLICA = "1";
 
     private static final String FORMAT_WITH_REPLICA = "2";
+
+    /** The format of every cluster version above 0. The releases without a cluster version refuse it. */
+    private static final String FORMAT_WITH_VERSION = "3";
 
     NodeMarker {
         groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
@@ -47,7 +59,7 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
      * Reads a marker file.
      *
      * @return the marker, or null if the file does not exist
-     * @throws StartupRefusedException if this version does not support the file's format
+     * @throws StartupRefusedException if this version does not support the file's format or its cluster version
      */
     static @Nullable NodeMarker read(Path file) throws IOException {
         if (!Files.exists(file)) {
@@ -58,7 +70,8 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
             content.load(reader);
         }
         String format = content.getProperty("format", FORMAT_WITHOUT_REPLICA);
-        if (!format.equals(FORMAT_WITHOUT_REPLICA) && !format.equals(FORMAT_WITH_REPLICA)) {
+        if (!Set.of(FORMAT_WITHOUT_REPLICA, FORMAT_WITH_REPLICA, FORMAT_WITH_VERSION)
+                .contains(format)) {
             throw new StartupRefusedException(
                     "The file " + file + " has format " + format + ", which this version does not support.",
                     "Run the version that wrote it, or a newer one.");
@@ -75,7 +88,31 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
                 node,
                 content.getProperty("replica", node),
                 groups,
-                Boolean.parseBoolean(content.getProperty("entering", "false")));
+                Boolean.parseBoolean(content.getProperty("entering", "false")),
+                format.equals(FORMAT_WITH_VERSION) ? readVersion(file, content) : ClusterVersion.ORIGINAL,
+                Boolean.parseBoolean(content.getProperty("new-cluster", "false")));
+    }
+
+    private static int readVersion(Path file, Properties content) {
+        String text = content.getProperty("version", "");
+        if (!text.matches("[1-9][0-9]{0,4}")) {
+            throw new StartupRefusedException(
+                    "The file " + file + " is damaged: it has no valid cluster version.",
+                    StartupRefusedException.JOIN_ANEW);
+        }
+        int version = Integer.parseInt(text);
+        if (version > ClusterVersion.LATEST) {
+            throw new StartupRefusedException(
+                    "The file " + file + " has cluster version " + version
+                            + ", but this release supports only versions up to " + ClusterVersion.LATEST + ".",
+                    "Run the release that wrote it, or a newer one.");
+        }
+        return version;
+    }
+
+    /** Returns this marker with a higher cluster version. */
+    NodeMarker withVersion(int raised) {
+        return new NodeMarker(node, replica, groups, joining, raised, false);
     }
 
     /** Writes the marker and syncs it to disk. */
@@ -84,7 +121,12 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
         boolean originalReplica = replica.equals(node);
         List<String> lines = new ArrayList<>();
         lines.add("# Identifies this node's data. Check the node's log before you change or delete anything.");
-        lines.add("format=" + (originalReplica ? FORMAT_WITHOUT_REPLICA : FORMAT_WITH_REPLICA));
+        if (version > ClusterVersion.ORIGINAL) {
+            lines.add("format=" + FORMAT_WITH_VERSION);
+            lines.add("version=" + version);
+        } else {
+            lines.add("format=" + (originalReplica ? FORMAT_WITHOUT_REPLICA : FORMAT_WITH_REPLICA));
+        }
         lines.add("node=" + node);
         if (!originalReplica) {
             lines.add("replica=" + replica);
@@ -93,6 +135,9 @@ record NodeMarker(String node, String replica, SortedMap<Integer, Set<String>> g
         groups.forEach((group, nodes) -> lines.add("nodes." + group + "=" + String.join(",", new TreeSet<>(nodes))));
         if (joining) {
             lines.add("entering=true");
+        }
+        if (newCluster) {
+            lines.add("new-cluster=true");
         }
         DurableFiles.write(file, String.join("\n", lines) + "\n");
     }

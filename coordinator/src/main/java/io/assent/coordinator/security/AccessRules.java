@@ -55,6 +55,7 @@ public final class AccessRules {
             rule(POST, "/v1/cluster/groups/{group}/snapshot", OPERATOR),
             rule(POST, "/v1/cluster/groups/{group}/leader", OPERATOR),
             rule(POST, "/v1/cluster/members", NODE),
+            rule(POST, "/v1/cluster/version", NODE),
             rule(GET, ACCEPTOR, NODE),
             rule(POST, ACCEPTOR + "/relays", NODE),
             rule(POST, ACCEPTOR + "/promises", NODE),

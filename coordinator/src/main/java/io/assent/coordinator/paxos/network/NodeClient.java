@@ -117,7 +117,22 @@ public final class NodeClient implements DisposableBean {
         int status = response.statusCode();
         return status == OK || status == NO_CONTENT
                 ? CompletableFuture.completedFuture(response.body())
-                : CompletableFuture.failedFuture(new IOException(response.uri() + " returned HTTP " + status));
+                : CompletableFuture.failedFuture(new StatusException(response.uri(), status));
+    }
+
+    /** Signals that a node responded with an unsuccessful status. */
+    public static final class StatusException extends IOException {
+        private final int status;
+
+        private StatusException(URI uri, int status) {
+            super(uri + " returned HTTP " + status);
+            this.status = status;
+        }
+
+        /** Returns the HTTP status code. */
+        public int status() {
+            return status;
+        }
     }
 
     @Override
