@@ -66,6 +66,14 @@ public interface CoordinatorRole {
      */
     Step on(CoordinatorEvent event, long now);
 
+    /**
+     * Returns the step that writes this undecided transaction to the log, so that a later leader continues it. The step
+     * has no records if they were submitted earlier. Returns null if a later leader could not continue the transaction.
+     */
+    default @Nullable Step passOn() {
+        return null;
+    }
+
     /** Returns whether the member has acknowledged PRE_COMMIT, and so has persisted the commit decision. */
     default boolean hasPreCommitted(String participant) {
         return false;

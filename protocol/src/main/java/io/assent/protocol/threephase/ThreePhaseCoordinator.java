@@ -82,6 +82,16 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
                 : new Step(next, decided.append(), List.of(), decided.refusal());
     }
 
+    @Override
+    public @Nullable Step passOn() {
+        Step logged = decision.passOn();
+        return logged == null
+                ? null
+                : step(
+                        new ThreePhaseCoordinator((TwoPhaseCoordinator) logged.next(), preCommitted, patienceEnded),
+                        logged.append());
+    }
+
     private Step step(ThreePhaseCoordinator next, List<LogRecord.OfTransaction> append) {
         return Step.between(this, next, append, null);
     }

@@ -118,6 +118,25 @@ public record TwoPhaseCoordinator(
         return new TwoPhaseTransition(this, now).on(event);
     }
 
+    /**
+     * {@inheritDoc}
+     *
+     * <p>The step leads to the state that {@link IntentLog#BEGIN} or {@link IntentLog#PREPARE} would have produced. An
+     * active transaction with enlisted branches cannot be passed on: the log has no record for an open member list, and a
+     * later leader must not commit without those branches (L9).
+     */
+    @Override
+    public @Nullable Step passOn() {
+        boolean frozen = phase == Phase.PREPARING;
+        if (!frozen && !(phase == Phase.ACTIVE && members.isEmpty())) {
+            return null;
+        }
+        TwoPhaseCoordinator logged = new TwoPhaseCoordinator(
+                origin, phase, members, true, enlistmentsLost, inquiring, settled, fact, reason, decidedAt, progress);
+        return new Step(
+                logged, dispatched ? List.of() : List.of(origin.enrolled(frozen ? members : null)), List.of(), null);
+    }
+
     @Override
     public @Nullable Outcome outcome() {
         return phase == Phase.RECORDING
