@@ -7,6 +7,7 @@ import io.assent.coordinator.paxos.network.OwnAcceptors;
 import io.assent.coordinator.raft.MarkerVersion;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.routing.HostedGroups;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -80,11 +81,12 @@ final class EngineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Transfers leadership to other nodes as the first step of a shutdown, so that in-flight requests can complete
-     * there while the web server waits for them.
+     * Drains the groups and transfers their leadership as the first step of a shutdown. The web server still accepts the
+     * requests that finish open transactions, and then waits for those that it has forwarded to the new leaders.
      */
     @EventListener(ContextClosedEvent.class)
     void handOver() {
+        runtimes().map(GroupRuntime::drain).toList().forEach(CompletableFuture::join);
         node.handOver();
     }
 

@@ -391,6 +391,11 @@ final class FakeGroup implements Group {
         return handedOver;
     }
 
+    @Override
+    public void handOver(Predicate<String> to) {
+        nodes.stream().filter(to).forEach(handedOver::add);
+    }
+
     /** The log below. */
     Log log() {
         return new FakeLog();
@@ -442,8 +447,8 @@ final class FakeGroup implements Group {
         }
 
         @Override
-        public void handOver(Predicate<String> to) {
-            nodes.stream().filter(to).forEach(handedOver::add);
+        public CompletionStage<?> handOver(Predicate<String> to) {
+            throw new UnsupportedOperationException("A transfer must drain the group first");
         }
 
         @Override

@@ -10,6 +10,7 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -100,6 +101,14 @@ public interface Group {
      * acknowledged before this call has been applied locally.
      */
     CompletableFuture<LeaderAnswer> barrier();
+
+    /**
+     * Starts transferring leadership to another replica. The leader first holds new transactions, and finishes its open
+     * ones or passes them on. Does nothing if this node is not the leader or no eligible replica is responding.
+     *
+     * @param eligible selects the eligible replicas by id
+     */
+    void handOver(Predicate<String> eligible);
 
     /** Returns this node's current view of a transaction, or null if it has none. */
     @Nullable

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,12 +37,17 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private static final long LINGER_NANOS = 200_000;
     private static final long MAX_LINGER_MILLIS = 20;
 
+    /** How much longer than the drain timeout a shutdown waits for records to be applied and leadership to move. */
+    private static final long HANDOVER_MARGIN_MILLIS = 4_000;
+
     private final int number;
     private final Log log;
     private final Leader.Context context;
     private final Mailbox mailbox;
     private final Thread thread;
+    private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
     private volatile @Nullable Leader leader;
+    private volatile boolean stopping;
     private volatile boolean closed;
     private long lastTerm;
 
@@ -78,11 +84,27 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         thread.start();
     }
 
+    /**
+     * Prepares for a shutdown. If this node leads the group, now or later, it finishes its transactions or passes them
+     * on, begins no more, and transfers leadership.
+     *
+     * @return a future that completes when the node may stop, within a bounded time and never exceptionally
+     */
+    public CompletableFuture<?> drain() {
+        stopping = true;
+        mailbox.wakeUp();
+        if (!thread.isAlive() || !log.status().accepting()) {
+            drained.complete(null); // After a fatal failure, no transaction can finish here.
+        }
+        long limit = context.settings().limits().drainTimeout().toMillis() + HANDOVER_MARGIN_MILLIS;
+        return drained.completeOnTimeout(null, limit, TimeUnit.MILLISECONDS);
+    }
+
     /** Stops the event loop, waiting up to 5 seconds. Pending requests are completed with {@code LEADER_CHANGED}. */
     @Override
     public void close() {
         closed = true;
-        mailbox.close();
+        mailbox.wakeUp();
         try {
             thread.join(TimeUnit.SECONDS.toMillis(5));
         } catch (InterruptedException e) {
@@ -97,13 +119,23 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
                 linger();
             }
             mailbox.drain(this::handle, this::handle);
-            Leader current = leader;
-            if (current != null && current.runIteration()) {
-                retire();
-            }
+            runIteration();
         }
         retire();
         mailbox.drain(notification -> {}, request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+    }
+
+    private void runIteration() {
+        Leader current = leader;
+        if (current != null && stopping) {
+            current.handover().stop();
+        }
+        if (current != null && current.runIteration()) {
+            retire();
+        }
+        if (stopping && (current == null || leader == null || current.handover().isStopped())) {
+            drained.complete(null);
+        }
     }
 
     /**
@@ -215,6 +247,14 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     @Override
     public CompletableFuture<LeaderAnswer> barrier() {
         return offer(new Request.Barrier(new CompletableFuture<>()));
+    }
+
+    @Override
+    public void handOver(Predicate<String> eligible) {
+        Leader current = leader;
+        if (current != null) {
+            mailbox.post(new Notification.HandOver(current.table(), eligible));
+        }
     }
 
     private CompletableFuture<LeaderAnswer> offer(Request request) {

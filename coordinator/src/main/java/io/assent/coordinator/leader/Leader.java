@@ -47,6 +47,7 @@ final class Leader {
     private final Iterator<OpenTransaction> transactionsToAdopt;
     private final StateResponses stateResponses;
     private final Protocols protocols;
+    private final Handover handover;
 
     /** The collaborators and settings shared by the successive leaders of a group on this node. */
     record Context(
@@ -78,6 +79,7 @@ final class Leader {
         resolutions = new PendingResolutions(stateResponses);
         driver = new TransactionDriver(context, table, pipeline, outbox, waiters, resolutions);
         protocols = driver.protocols();
+        handover = new Handover(context, table, driver, this::begin);
         if (state().founded() == null) {
             initializeGroup();
         }
@@ -104,12 +106,17 @@ final class Leader {
         return table;
     }
 
+    Handover handover() {
+        return handover;
+    }
+
     /** Withdraws this leader's queued messages and completes its pending requests. The table is left unchanged. */
     void retire() {
         context.delivery().withdraw(outbox);
         driver.abandon();
         pipeline.abandon();
         protocols.retire();
+        handover.releaseHeld();
         table.entries().forEach(TransactionTable.Entry::abandon);
     }
 
@@ -138,6 +145,7 @@ final class Leader {
         protocols.runDueTasks(now);
         retention.pollRecord(now, state(), table, protocols).ifPresent(pipeline::add);
         registration.pollRecord(now, state(), context.log()).ifPresent(pipeline::add);
+        handover.runDueTasks(now);
         sendHeartbeat(now);
         if (!driver.isDeposed()) {
             pipeline.flush(now);
@@ -163,6 +171,7 @@ final class Leader {
         long heartbeatAt = interval > 0 && pipeline.isIdle() ? pipeline.lastFlush() + interval : Long.MAX_VALUE;
         long next = Math.min(heartbeatAt, Math.min(table.nextTimerAt(), retention.nextCheckAt()));
         next = Math.min(next, Math.min(protocols.nextTaskAt(), registration.nextCheckAt()));
+        next = Math.min(next, handover.nextCheckAt());
         return Math.max(0, Math.min(next - now, pipeline.millisUntilFlush(now)));
     }
 
@@ -241,6 +250,7 @@ final class Leader {
                 }
             }
             case Notification.CapacityAvailable available -> outbox.requeueBacklog(available.endpoint());
+            case Notification.HandOver request -> handover.transferTo(request.eligible());
             case Notification.Callback callback -> callback.action().run();
         }
     }
@@ -300,6 +310,9 @@ final class Leader {
     }
 
     private void begin(Request.Begin request) {
+        if (!handover.admits(request)) {
+            return;
+        }
         Group.Begin begin = request.begin();
         LogRecord.Founded founded = state().founded();
         if (founded == null) {
@@ -376,6 +389,8 @@ final class Leader {
         }
         if (entry == null) {
             request.response().complete(stateResponses.forRequest(request));
+        } else if (handover.redirects(entry, request)) {
+            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
         } else if (request instanceof Request.Enlist
                 && pipeline.pendingCount() >= context.settings().limits().pendingRecords()) {
             request.response().complete(LeaderAnswer.Plain.OVERLOADED);

@@ -5,6 +5,7 @@ import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.LeaderTable;
 import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.state.LogRecord;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +66,11 @@ public final class LeaderAccess {
     /** Queues a record for appending to the log. */
     public void append(LogRecord record) {
         pipeline.add(record);
+    }
+
+    /** Drains this leader and transfers leadership to one of the eligible replicas, as {@link Group#handOver} does. */
+    public void handOver(Predicate<String> eligible) {
+        context.mailbox().post(new Notification.HandOver(table, eligible));
     }
 
     /** Runs an action on the event loop, unless this leader has stepped down by then. May be called on any thread. */

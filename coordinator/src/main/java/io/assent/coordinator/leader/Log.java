@@ -66,11 +66,13 @@ public interface Log {
 
     /**
      * Requests a leadership transfer to another replica, which starts a new term. Does nothing if this replica is not
-     * the leader or no eligible replica is reachable.
+     * the leader or no eligible replica is reachable. The only replica of a group, if eligible, steps down and is
+     * elected again. Transactions that are not in the log abort, so use {@link Group#handOver} instead.
      *
      * @param eligible selects the eligible replicas by id
+     * @return completes when the attempt has ended, whatever its result, and never exceptionally
      */
-    void handOver(Predicate<String> eligible);
+    CompletionStage<?> handOver(Predicate<String> eligible);
 
     /**
      * Performs one membership change towards a group in which the given node has exactly the given replica. Effective

@@ -53,7 +53,7 @@ final class Mailbox {
     }
 
     /** Wakes the event loop so that it notices the shutdown. */
-    void close() {
+    void wakeUp() {
         LockSupport.unpark(loopThread);
     }
 

@@ -4,6 +4,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * An event posted to a group's event loop by the log, by delivery or by a commit protocol. Notifications are never
@@ -37,6 +38,9 @@ sealed interface Notification {
 
     /** An action to run on the event loop, typically the callback of an asynchronous response. */
     record Callback(TransactionTable table, Runnable action) implements OfTable {}
+
+    /** A request to drain the leader and transfer leadership to one of the eligible replicas. */
+    record HandOver(TransactionTable table, Predicate<String> eligible) implements OfTable {}
 
     record CapacityAvailable(TransactionTable table, String endpoint) implements OfTable {}
 }

@@ -13,6 +13,7 @@ import java.time.Duration;
  * @param recentAborted the number of aborted transactions whose reason and branches are kept in memory
  * @param recentCommitted the number of committed transactions whose details are kept in memory
  * @param retention how long outcomes are kept; finished transactions older than this are forgotten
+ * @param drainTimeout how long a leader waits for its transactions before a planned leadership transfer
  */
 public record RuntimeLimits(
         int openTransactions,
@@ -21,4 +22,27 @@ public record RuntimeLimits(
         int commitRequests,
         int recentAborted,
         int recentCommitted,
-        Duration retention) {}
+        Duration retention,
+        Duration drainTimeout) {
+
+    /** Creates limits under which a leader passes its transactions on without waiting for them. */
+    // Justification for ParameterNumber: it mirrors the components of the record.
+    RuntimeLimits(
+            int openTransactions,
+            int pendingRecords,
+            int requests,
+            int commitRequests,
+            int recentAborted,
+            int recentCommitted,
+            Duration retention) {
+        this(
+                openTransactions,
+                pendingRecords,
+                requests,
+                commitRequests,
+                recentAborted,
+                recentCommitted,
+                retention,
+                Duration.ZERO);
+    }
+}

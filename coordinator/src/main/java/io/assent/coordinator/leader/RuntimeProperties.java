@@ -22,6 +22,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param requests Capacity of each group's request queue.
  * @param recentAborted Number of aborted transactions per group whose reason and branches are kept in memory.
  * @param recentCommitted Number of committed transactions per group whose details are kept in memory.
+ * @param drainTimeout Maximum time for which a leader holds new transactions and waits for its open ones before it stops
+ *     or transfers leadership. Must be between 0 and 5m.
  */
 @ConfigurationProperties("assent.log")
 public record RuntimeProperties(
@@ -32,7 +34,8 @@ public record RuntimeProperties(
         @DefaultValue("4096") int pendingRecords,
         @DefaultValue("16384") int requests,
         @DefaultValue("100000") int recentAborted,
-        @DefaultValue("10000") int recentCommitted) {
+        @DefaultValue("10000") int recentCommitted,
+        @DefaultValue("5s") Duration drainTimeout) {
 
     private static final int COMMIT_REQUESTS = 2_048;
 
@@ -47,11 +50,21 @@ public record RuntimeProperties(
         isTrue(
                 recentAborted >= 0 && recentCommitted >= 0,
                 "assent.log.recent-aborted and recent-committed must not be negative");
+        isTrue(
+                !drainTimeout.isNegative() && drainTimeout.compareTo(Duration.ofMinutes(5)) <= 0,
+                "assent.log.drain-timeout must be between 0 and 5m");
     }
 
     /** Returns the limits that apply to each group. */
     public RuntimeLimits limits() {
         return new RuntimeLimits(
-                openTransactions, pendingRecords, requests, COMMIT_REQUESTS, recentAborted, recentCommitted, retention);
+                openTransactions,
+                pendingRecords,
+                requests,
+                COMMIT_REQUESTS,
+                recentAborted,
+                recentCommitted,
+                retention,
+                drainTimeout);
     }
 }

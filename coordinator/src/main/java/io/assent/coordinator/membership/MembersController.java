@@ -12,6 +12,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,8 +81,9 @@ final class MembersController {
         return atLeader(group, body == null ? null : body.node(), request, (log, node) -> {
             int number = log.state().group();
             AUDIT.info("An operator transfers leadership: group={} node={} caller=\"{}\"", number, node, caller);
-            log.handOver(replica -> log.status().replicas().stream()
-                    .anyMatch(candidate -> candidate.node().equals(node) && replica.equals(candidate.id())));
+            Predicate<String> onNode = replica -> log.status().replicas().stream()
+                    .anyMatch(candidate -> candidate.node().equals(node) && replica.equals(candidate.id()));
+            routing.ledHere(number).ifPresent(leader -> leader.handOver(onNode));
             return ResponseEntity.accepted().build();
         });
     }

@@ -214,7 +214,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                                 "Transferring leadership so that the next term uses the acceptors {} instead of {}",
                                 discovered,
                                 list);
-                        leader.log().handOver(any -> true);
+                        leader.handOver(any -> true);
                     }));
         }
         transferToListedAcceptor();
@@ -234,7 +234,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                             + " acceptors {}",
                     listed,
                     list);
-            leader.log().handOver(listed::contains);
+            leader.handOver(listed::contains);
         }
     }
 }

@@ -216,8 +216,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     }
 
     @Override
-    public void handOver(Predicate<String> eligible) {
-        var unused = membership.transferLeadership(this, eligible);
+    public CompletionStage<?> handOver(Predicate<String> eligible) {
+        return group.nodes().size() == 1 && eligible.test(replica())
+                ? membership.stepDown(this)
+                : membership.transferLeadership(this, eligible);
     }
 
     @Override

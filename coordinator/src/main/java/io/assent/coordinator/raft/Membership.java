@@ -72,6 +72,22 @@ final class Membership {
                         () -> LOG.info("Transferred leadership: group={} node={}", group, next)));
     }
 
+    /** Makes this node step down if it leads the group, which causes an election. Never completes exceptionally. */
+    CompletableFuture<?> stepDown(GroupLog log) {
+        RaftServer.Division division = log.division();
+        if (division == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        long timeout = Math.max(1, properties.transferTimeout().toMillis());
+        var request = new TransferLeadershipRequest(ClientId.randomId(), division.getId(), log.id(), 0, null, timeout);
+        return CompletableFuture.supplyAsync(
+                        () -> RatisCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
+                                .join(),
+                        Thread::startVirtualThread)
+                .thenAccept(failure -> failure.ifPresent(cause -> LOG.warn(
+                        "Failed to step down: group={} error={}", log.group().number(), cause.toString())));
+    }
+
     /** Returns the eligible, responsive follower with the most complete log. */
     private Optional<String> findSuccessor(RaftServer.Division division, Predicate<String> to) {
         long maxSilenceMillis = 2 * properties.election().timeoutMax().toMillis();

@@ -109,8 +109,8 @@ final class CrashingLog implements Log {
     }
 
     @Override
-    public void handOver(Predicate<String> to) {
-        log.handOver(to);
+    public CompletionStage<?> handOver(Predicate<String> to) {
+        return log.handOver(to);
     }
 
     @Override

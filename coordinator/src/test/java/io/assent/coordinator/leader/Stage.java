@@ -286,6 +286,7 @@ final class Stage {
                 .toList();
         int handOvers;
         Predicate<String> handedTo = any -> false;
+        CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
         long term;
         long index;
 
@@ -343,9 +344,10 @@ final class Stage {
         }
 
         @Override
-        public void handOver(Predicate<String> to) {
+        public CompletionStage<?> handOver(Predicate<String> to) {
             handOvers++;
             handedTo = to;
+            return transfer;
         }
 
         @Override

@@ -73,7 +73,7 @@ final class ScriptedLog implements Log {
     }
 
     @Override
-    public void handOver(Predicate<String> to) {
+    public CompletionStage<?> handOver(Predicate<String> to) {
         throw new UnsupportedOperationException("Nobody else is there to lead");
     }
 
