@@ -1,16 +1,13 @@
 package io.assent.protocol.state;
 
 import io.assent.protocol.Outcome;
-import io.assent.protocol.TransactionId;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,22 +50,13 @@ final class FinishedTransactions {
         }
     }
 
-    /** A callback that receives each finished transaction in birth order. */
-    interface Visitor {
-        void visit(Horizon birth, Outcome outcome, List<MemberVote> members);
-    }
-
     /** Returns the number of stored outcomes. */
     long size() {
         return size;
     }
 
-    /** Returns the outcome and members stored for the birth of the given id, or null if there are none. */
-    TransactionStatus.@Nullable Finished get(TransactionId id) {
-        return get(Horizon.of(id));
-    }
-
-    private TransactionStatus.@Nullable Finished get(Horizon birth) {
+    /** Returns the outcome and members stored for the given birth, or null if there are none. */
+    TransactionStatus.@Nullable Finished get(Horizon birth) {
         AtomicIntegerArray segment = segments.get(segmentOf(birth));
         return segment == null ? null : finished(segment.get(offsetOf(birth)));
     }
@@ -115,7 +103,7 @@ final class FinishedTransactions {
         setSize(0);
     }
 
-    void forEach(Visitor visitor) {
+    void forEach(BiConsumer<Horizon, TransactionStatus.Finished> visitor) {
         int last = 0;
         TransactionStatus.Finished finished = null;
         for (Map.Entry<Long, AtomicIntegerArray> entry : segments.entrySet()) {
@@ -128,31 +116,15 @@ final class FinishedTransactions {
                     last = cell;
                 }
                 if (finished != null) {
-                    visitor.visit(new Horizon(term, first + offset), finished.outcome(), finished.members());
+                    visitor.accept(new Horizon(term, first + offset), finished);
                 }
             }
         }
     }
 
-    /**
-     * Returns the distinct member lists in the order in which {@link #forEach} first visits them. {@code forEach}
-     * passes the same list instances, so they can be compared by identity.
-     */
+    /** Returns the distinct member lists that are in use, in the order in which they were first stored. */
     List<List<MemberVote>> memberLists() {
-        Set<Integer> seen = new LinkedHashSet<>();
-        int last = 0;
-        for (AtomicIntegerArray segment : segments.values()) {
-            for (int offset = 0; offset < SEGMENT_SIZE && seen.size() < interned.size(); offset++) {
-                int cell = segment.get(offset);
-                if (cell != 0 && cell != last) {
-                    seen.add(cell >>> 2);
-                    last = cell;
-                }
-            }
-        }
-        return seen.stream()
-                .map(number -> Objects.requireNonNull(memberLists.get(number)))
-                .toList();
+        return List.copyOf(interned.keySet());
     }
 
     private void clear(AtomicIntegerArray segment, int offset) {

@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -37,7 +36,7 @@ public class GroupState {
     static final int MAX_MARKS = 2_048;
 
     private final int group;
-    private final Transactions transactions = new Transactions();
+    private final Transactions transactions;
     private final AcceptorLists acceptors = new AcceptorLists();
     private final NavigableSet<String> holders = new ConcurrentSkipListSet<>();
     private final Deque<BirthMark> marks = new ConcurrentLinkedDeque<>();
@@ -55,12 +54,18 @@ public class GroupState {
     public record KeyedBegin(TransactionId transaction, String digest) {}
 
     /**
-     * Creates an empty state.
+     * Creates an empty state that keeps its outcomes and keys in the heap.
      *
      * @param group the group number, 0 to 65,535
      */
     public GroupState(int group) {
+        this(group, new InMemoryFacts());
+    }
+
+    /** Creates an empty state that keeps its outcomes and keys in the given store. */
+    public GroupState(int group, RetainedFacts facts) {
         this.group = group;
+        this.transactions = new Transactions(facts);
     }
 
     public int group() {
@@ -97,14 +102,16 @@ public class GroupState {
         return transactions.open(id);
     }
 
-    /** Returns the number of finished transactions whose outcome is retained. */
+    /** Counts the retained outcomes by visiting all of them. No record may be applied meanwhile. */
     public long finishedCount() {
-        return transactions.finished().size();
+        long[] count = {0};
+        facts().forEachOutcome((birth, outcome) -> count[0]++);
+        return count[0];
     }
 
     /** Returns the transaction that was begun with the given idempotency key, or null if there is none. */
     public @Nullable KeyedBegin begunUnder(String key) {
-        return transactions.keys().get(key);
+        return facts().key(key);
     }
 
     /** Returns the ids of all replicas that are known to have stored data for this group. */
@@ -151,7 +158,11 @@ public class GroupState {
         return current != null && id.group() == group && id.incarnation() == current.incarnation();
     }
 
-    /** Returns the status of a transaction on this replica. Can be called from any thread and requires no leader. */
+    /**
+     * Returns the status of a transaction on this replica. Can be called from any thread and requires no leader.
+     *
+     * @throws RetainedFacts.UnavailableException if the outcomes cannot be read
+     */
     public TransactionStatus read(TransactionId id) {
         long term = lastTerm;
         LogRecord.Founded before = founded;
@@ -189,7 +200,7 @@ public class GroupState {
             return new TransactionStatus.Open(transaction);
         }
         VarHandle.acquireFence();
-        TransactionStatus.Finished outcome = transactions.finished().get(id);
+        TransactionStatus.Finished outcome = transactions.finished(id);
         if (outcome != null) {
             return outcome;
         }
@@ -310,7 +321,7 @@ public class GroupState {
         boolean unfinished = open().stream().limit(1).anyMatch(oldest -> next.covers(oldest.id()));
         if (next.compareTo(horizon) > 0 && !unfinished) {
             horizon = next;
-            transactions.forget(next);
+            facts().forget(next);
             acceptors.forget(next);
             marks.removeIf(mark -> mark.born().compareTo(next) <= 0);
         }
@@ -321,14 +332,8 @@ public class GroupState {
         return Known.APPLIED;
     }
 
-    /** Exposes the finished transactions to {@link GroupStateCodec}. */
-    FinishedTransactions finished() {
-        return transactions.finished();
-    }
-
-    /** Exposes the idempotency keys to {@link GroupStateCodec}. */
-    NavigableMap<String, KeyedBegin> keys() {
-        return transactions.keys().all();
+    RetainedFacts facts() {
+        return transactions.facts();
     }
 
     /** Populates an empty state from a snapshot that {@link GroupStateCodec} has read. */
@@ -338,7 +343,7 @@ public class GroupState {
         horizon = restored.horizon();
         marks.addAll(restored.marks());
         restored.open().forEach(transactions::restore);
-        restored.keys().forEach(transactions.keys()::put);
+        facts().forget(horizon);
         restored.acceptors().forEach(acceptors::put);
         holders.addAll(restored.holders());
         version = restored.version();

@@ -2,17 +2,13 @@ package io.assent.protocol.state;
 
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.HeuristicKind;
-import io.assent.protocol.Outcome;
-import io.assent.protocol.Vote;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInput;
 import java.io.DataOutput;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +41,24 @@ public final class GroupStateCodec {
      * @throws IOException if writing to {@code out} fails
      */
     public static void write(GroupState state, DataOutput out) throws IOException {
+        write(state, state.facts(), out);
+    }
+
+    /**
+     * Encodes the state without its outcomes and keys, so that the size does not depend on the retention period. To
+     * decode it, pass a store that holds those facts to {@link #read(DataInput, RetainedFacts)}.
+     */
+    public static byte[] encodeWithoutFacts(GroupState state) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            write(state, new InMemoryFacts(), new DataOutputStream(bytes));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void write(GroupState state, RetainedFacts facts, DataOutput out) throws IOException {
         List<EarlierIncarnation> earlier = state.earlier();
         int format = formatOf(state);
         out.writeByte(format);
@@ -58,12 +72,12 @@ public final class GroupStateCodec {
         RecordFields.writeHorizon(out, state.horizon());
         RecordFields.writeAll(out, state.marks(), LogRecordCodec::writeMark);
         RecordFields.writeAll(out, state.open(), GroupStateCodec::writeOpen);
-        writeKeys(out, state.keys());
+        FactsCodec.writeKeys(out, facts);
         RecordFields.writeAll(out, state.acceptors().all().entrySet(), (to, list) -> {
             to.writeLong(list.getKey());
             LogRecordCodec.writeAcceptors(to, list.getValue());
         });
-        writeFinished(out, state.finished());
+        FactsCodec.writeOutcomes(out, facts);
         RecordFields.writeAll(out, state.holders(), DataOutput::writeUTF);
         if (format >= FORMAT_WITHOUT_VERSION) {
             RecordFields.writeAll(out, earlier, (to, before) -> {
@@ -84,19 +98,29 @@ public final class GroupStateCodec {
     }
 
     /**
-     * Reads a snapshot into a new state.
+     * Reads a snapshot into a new state that keeps its outcomes and keys in the heap.
      *
      * @throws IOException if reading from {@code in} fails or the snapshot is truncated
      * @throws IllegalArgumentException if the snapshot format is unknown
      */
     public static GroupState read(DataInput in) throws IOException {
+        return read(in, new InMemoryFacts());
+    }
+
+    /**
+     * Reads a snapshot into a new state, and adds the snapshot's outcomes and keys to the given store one at a time.
+     *
+     * @throws IOException if reading from {@code in} fails or the snapshot is truncated
+     * @throws IllegalArgumentException if the snapshot format is unknown
+     */
+    public static GroupState read(DataInput in, RetainedFacts facts) throws IOException {
         int format = in.readUnsignedByte();
         if (format < FORMAT_WITHOUT_HOLDERS || format > LATEST_FORMAT) {
             throw new IllegalArgumentException(
                     "The snapshot has format " + format + ", but this version reads only formats "
                             + FORMAT_WITHOUT_HOLDERS + " to " + LATEST_FORMAT + ": run a newer version");
         }
-        GroupState state = new GroupState(in.readUnsignedShort());
+        GroupState state = new GroupState(in.readUnsignedShort(), facts);
         LogRecord.Founded founded = null;
         if (in.readBoolean()) {
             founded = readFounded(in);
@@ -105,13 +129,13 @@ public final class GroupStateCodec {
         Horizon horizon = RecordFields.readHorizon(in);
         List<BirthMark> marks = RecordFields.readAll(in, LogRecordCodec::readMark);
         List<OpenTransaction> open = RecordFields.readAll(in, GroupStateCodec::readOpen);
-        NavigableMap<String, GroupState.KeyedBegin> keys = readKeys(in);
+        FactsCodec.readKeys(in, facts);
         int listCount = in.readInt();
         SortedMap<Long, AcceptorList> acceptors = new TreeMap<>();
         for (int i = 0; i < listCount; i++) {
             acceptors.put(in.readLong(), LogRecordCodec.readAcceptors(in));
         }
-        readFinished(in, state.finished());
+        FactsCodec.readOutcomes(in, facts);
         List<String> holders =
                 format == FORMAT_WITHOUT_HOLDERS ? List.of() : RecordFields.readAll(in, DataInput::readUTF);
         List<EarlierIncarnation> earlier = format < FORMAT_WITHOUT_VERSION
@@ -120,8 +144,7 @@ public final class GroupStateCodec {
         int version = format < LATEST_FORMAT
                 ? ClusterVersion.ORIGINAL
                 : ClusterVersion.requireSupported(in.readUnsignedShort());
-        state.restore(
-                new Restored(founded, earlier, horizon, lastTerm, marks, open, keys, acceptors, holders, version));
+        state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, acceptors, holders, version));
         return state;
     }
 
@@ -130,7 +153,7 @@ public final class GroupStateCodec {
         return LogRecordCodec.readFounded(in);
     }
 
-    /** The contents of a snapshot, except for the finished transactions. */
+    /** The contents of a snapshot, except for the outcomes and keys. */
     record Restored(
             LogRecord.@Nullable Founded founded,
             List<EarlierIncarnation> earlier,
@@ -138,7 +161,6 @@ public final class GroupStateCodec {
             long lastTerm,
             List<BirthMark> marks,
             List<OpenTransaction> open,
-            NavigableMap<String, GroupState.KeyedBegin> keys,
             SortedMap<Long, AcceptorList> acceptors,
             List<String> holders,
             int version) {}
@@ -173,72 +195,5 @@ public final class GroupStateCodec {
                         in,
                         from -> new HeuristicOutcome(
                                 from.readUTF(), HeuristicKind.ofCode(from.readUnsignedByte()), from.readBoolean())));
-    }
-
-    private static void writeKeys(DataOutput out, NavigableMap<String, GroupState.KeyedBegin> keys) throws IOException {
-        RecordFields.writeAll(out, keys.entrySet(), (to, entry) -> {
-            to.writeUTF(entry.getKey());
-            RecordFields.writeId(to, entry.getValue().transaction());
-            to.writeUTF(entry.getValue().digest());
-        });
-    }
-
-    private static NavigableMap<String, GroupState.KeyedBegin> readKeys(DataInput in) throws IOException {
-        int size = in.readInt();
-        NavigableMap<String, GroupState.KeyedBegin> keys = new TreeMap<>();
-        for (int i = 0; i < size; i++) {
-            keys.put(in.readUTF(), new GroupState.KeyedBegin(RecordFields.readId(in), in.readUTF()));
-        }
-        return keys;
-    }
-
-    private static void writeFinished(DataOutput out, FinishedTransactions finished) throws IOException {
-        List<List<MemberVote>> lists = finished.memberLists();
-        IdentityHashMap<List<MemberVote>, Integer> numbers = new IdentityHashMap<>();
-        lists.forEach(list -> numbers.put(list, numbers.size()));
-        RecordFields.writeAll(
-                out, lists, (to, list) -> RecordFields.writeAll(to, list, GroupStateCodec::writeMemberVote));
-        out.writeLong(finished.size());
-        // Write in blocks: there may be millions of outcomes, and the group cannot apply records in the meantime.
-        ByteBuffer block = ByteBuffer.allocate(3 * Integer.BYTES * Math.clamp(finished.size(), 1, 4_096));
-        try {
-            finished.forEach((birth, outcome, members) -> {
-                block.putInt((int) birth.term()).putInt((int) birth.sequence());
-                block.putInt(Objects.requireNonNull(numbers.get(members)) << 2 | outcome.code());
-                if (!block.hasRemaining()) {
-                    writeBlock(out, block);
-                }
-            });
-            writeBlock(out, block);
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
-    }
-
-    private static void writeMemberVote(DataOutput out, MemberVote member) throws IOException {
-        out.writeUTF(member.participant());
-        out.writeByte(member.vote().code());
-    }
-
-    private static void writeBlock(DataOutput out, ByteBuffer block) {
-        try {
-            out.write(block.array(), block.arrayOffset(), block.position());
-            block.clear();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static void readFinished(DataInput in, FinishedTransactions finished) throws IOException {
-        List<List<MemberVote>> lists = RecordFields.readAll(
-                in,
-                each -> RecordFields.readAll(
-                        each, from -> new MemberVote(from.readUTF(), Vote.ofCode(from.readUnsignedByte()))));
-        long count = in.readLong();
-        for (long i = 0; i < count; i++) {
-            Horizon birth = new Horizon(Integer.toUnsignedLong(in.readInt()), Integer.toUnsignedLong(in.readInt()));
-            int cell = in.readInt();
-            finished.put(birth, Outcome.ofCode(cell & 3), lists.get(cell >>> 2));
-        }
     }
 }

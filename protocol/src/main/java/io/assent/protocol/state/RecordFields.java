@@ -1,6 +1,7 @@
 package io.assent.protocol.state;
 
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInput;
 import java.io.DataOutput;
@@ -72,6 +73,18 @@ public final class RecordFields {
         byte[] bytes = new byte[TransactionId.LENGTH];
         in.readFully(bytes);
         return TransactionId.ofBytes(bytes);
+    }
+
+    /** Writes the members of a finished transaction with their votes. */
+    public static void writeVotes(DataOutput out, List<MemberVote> members) throws IOException {
+        writeAll(out, members, (to, member) -> {
+            to.writeUTF(member.participant());
+            to.writeByte(member.vote().code());
+        });
+    }
+
+    public static List<MemberVote> readVotes(DataInput in) throws IOException {
+        return List.copyOf(readAll(in, from -> new MemberVote(from.readUTF(), Vote.ofCode(from.readUnsignedByte()))));
     }
 
     /** Writes a horizon as its term, followed by its sequence number. */

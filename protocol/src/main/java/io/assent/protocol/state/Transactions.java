@@ -23,8 +23,11 @@ import org.jspecify.annotations.Nullable;
 final class Transactions {
 
     private final ConcurrentNavigableMap<TransactionId, OpenTransaction> open = new ConcurrentSkipListMap<>();
-    private final FinishedTransactions finished = new FinishedTransactions();
-    private final KeyedBegins keys = new KeyedBegins();
+    private final RetainedFacts facts;
+
+    Transactions(RetainedFacts facts) {
+        this.facts = facts;
+    }
 
     /** Returns a live view of the unfinished transactions, oldest first. */
     Collection<OpenTransaction> open() {
@@ -36,13 +39,13 @@ final class Transactions {
         return open.get(id);
     }
 
-    FinishedTransactions finished() {
-        return finished;
+    /** Returns the outcome of a finished transaction, or null if there is none. */
+    TransactionStatus.@Nullable Finished finished(TransactionId id) {
+        return facts.outcome(Horizon.of(id));
     }
 
-    /** Returns the idempotency keys of the retained transactions. */
-    KeyedBegins keys() {
-        return keys;
+    RetainedFacts facts() {
+        return facts;
     }
 
     /** Adds an open transaction that was read from a snapshot. */
@@ -52,7 +55,7 @@ final class Transactions {
 
     /** Returns whether the transaction is present, either open or finished. */
     boolean contains(TransactionId id) {
-        return open.containsKey(id) || finished.get(id) != null;
+        return open.containsKey(id) || finished(id) != null;
     }
 
     /**
@@ -62,15 +65,9 @@ final class Transactions {
         open.values().removeIf(transaction -> transaction.phase() == Phase.ENROLLED);
     }
 
-    void forget(Horizon horizon) {
-        finished.forget(horizon);
-        keys.forget(horizon);
-    }
-
     void clear() {
         open.clear();
-        finished.clear();
-        keys.clear();
+        facts.clear();
     }
 
     /**
@@ -110,7 +107,7 @@ final class Transactions {
         TransactionId id = record.transaction();
         Known learned = record.outcome() == Outcome.COMMITTED ? Known.COMMITTED : Known.ABORTED;
         OpenTransaction current = open.get(id);
-        boolean terminal = current != null ? current.isTerminal() : finished.get(id) != null;
+        boolean terminal = current != null ? current.isTerminal() : finished(id) != null;
         if (!terminal) {
             Phase phase = learned == Known.COMMITTED ? Phase.COMMITTED : Phase.ABORTED;
             storeDecided(openOrNew(id, entryTerm).withPhase(phase, record.members(), record.decidedAt()));
@@ -130,7 +127,7 @@ final class Transactions {
      */
     private @Nullable ApplyResult fence(TransactionId id, long entryTerm) {
         OpenTransaction current = open.get(id);
-        boolean decided = current == null ? finished.get(id) != null : current.phase() != Phase.ENROLLED;
+        boolean decided = current == null ? finished(id) != null : current.phase() != Phase.ENROLLED;
         long owner = current == null ? id.birthTerm() : current.owner();
         return !decided && entryTerm == owner ? null : currentResult(id, current, entryTerm);
     }
@@ -140,7 +137,7 @@ final class Transactions {
         if (current != null) {
             return current.standing();
         }
-        TransactionStatus.Finished outcome = finished.get(id);
+        TransactionStatus.Finished outcome = finished(id);
         if (outcome != null) {
             return outcome.outcome() == Outcome.COMMITTED ? Known.COMMITTED : Known.ABORTED;
         }
@@ -151,7 +148,7 @@ final class Transactions {
         TransactionId id = record.transaction();
         ApplyResult fenced = fence(id, entryTerm);
         KeyedBegin begin = new KeyedBegin(id, record.digest() == null ? "" : record.digest());
-        ApplyResult keyConflict = record.key() == null ? null : keys.checkKey(record.key(), begin, founded);
+        ApplyResult keyConflict = record.key() == null ? null : checkKey(record.key(), begin, founded);
         if (keyConflict != null && (fenced == null || fenced == Known.ABORTED)) {
             if (fenced == null) {
                 // No client has seen this id. Store an abort: otherwise a duplicate of this record could open the
@@ -164,7 +161,7 @@ final class Transactions {
             return fenced;
         }
         if (record.key() != null) {
-            keys.put(record.key(), begin);
+            facts.putKey(record.key(), begin);
         }
         if (id.protocol().asksAcceptors()) {
             return Known.APPLIED;
@@ -173,6 +170,21 @@ final class Transactions {
         List<Member> members = current.members() == null ? record.members() : current.members();
         open.put(id, current.withPhase(Phase.ENROLLED, members, 0));
         return Known.APPLIED;
+    }
+
+    /** Returns the reason why the transaction cannot take the key, or null if it can or already holds it (D2). */
+    private @Nullable ApplyResult checkKey(String key, KeyedBegin begin, LogRecord.@Nullable Founded founded) {
+        KeyedBegin holder = facts.key(key);
+        if (holder != null) {
+            boolean same = holder.transaction().equals(begin.transaction());
+            return same
+                    ? null
+                    : new ApplyResult.KeyOf(
+                            holder.transaction(), holder.digest().equals(begin.digest()));
+        }
+        int slot = SlotRange.slotOf(key);
+        boolean owned = founded != null && founded.slots().stream().anyMatch(range -> range.contains(slot));
+        return owned ? null : Known.SLOT_ELSEWHERE;
     }
 
     private ApplyResult decide(LogRecord.Decided record, long entryTerm) {
@@ -246,13 +258,13 @@ final class Transactions {
 
     private ApplyResult recordHeuristic(TransactionId id, HeuristicOutcome heuristic, long entryTerm) {
         OpenTransaction current = open.get(id);
-        if (current == null && id.protocol().asksAcceptors() && finished.get(id) == null) {
+        if (current == null && id.protocol().asksAcceptors() && finished(id) == null) {
             return currentResult(id, null, entryTerm); // The acceptors' choice has not been learned yet.
         }
         if (current == null) {
             // The outcome also stays in the finished store, where a reader that missed the open transaction must find
             // it.
-            current = OpenTransaction.reopen(id, entryTerm, finished.get(id));
+            current = OpenTransaction.reopen(id, entryTerm, finished(id));
         }
         boolean known = current.heuristics().stream()
                 .anyMatch(h -> h.participant().equals(heuristic.participant()) && h.kind() == heuristic.kind());
@@ -296,8 +308,11 @@ final class Transactions {
         }
         boolean committed = transaction.phase() == Phase.COMMITTED;
         List<Member> members = !committed || transaction.members() == null ? List.of() : transaction.members();
-        finished.put(
-                Horizon.of(transaction.id()), committed ? Outcome.COMMITTED : Outcome.ABORTED, MemberVote.of(members));
+        if (finished(transaction.id()) == null) {
+            Outcome outcome = committed ? Outcome.COMMITTED : Outcome.ABORTED;
+            facts.putOutcome(
+                    Horizon.of(transaction.id()), new TransactionStatus.Finished(outcome, MemberVote.of(members)));
+        }
         open.remove(transaction.id());
     }
 }

@@ -42,21 +42,21 @@ class FinishedTransactionsTest {
         }
         for (long term : numbers) {
             for (long sequence : numbers) {
-                assertThat(finished.get(Births.born(term, sequence)))
+                assertThat(finished.get(Horizon.of(Births.born(term, sequence))))
                         .isEqualTo(new TransactionStatus.Finished(
                                 Outcome.COMMITTED, List.of(new MemberVote(term + "." + sequence, Vote.YES))));
             }
         }
         assertThat(finished.size()).isEqualTo(64);
-        assertThat(finished.get(Births.born(2, 0))).isNull();
-        assertThat(finished.get(Births.born(0, 2))).isNull();
+        assertThat(finished.get(Horizon.of(Births.born(2, 0)))).isNull();
+        assertThat(finished.get(Horizon.of(Births.born(0, 2)))).isNull();
     }
 
     @Test
     void anOutcomeNeverChanges() {
         finished.put(new Horizon(1, 1), Outcome.COMMITTED, MEMBERS);
         finished.put(new Horizon(1, 1), Outcome.ABORTED, List.of());
-        assertThat(finished.get(Births.born(1, 1)))
+        assertThat(finished.get(Horizon.of(Births.born(1, 1))))
                 .isEqualTo(new TransactionStatus.Finished(Outcome.COMMITTED, MEMBERS));
         assertThat(finished.size()).isEqualTo(1);
     }
@@ -80,14 +80,14 @@ class FinishedTransactionsTest {
                 }
             }
             List<Horizon> visited = new ArrayList<>();
-            tested.forEach((birth, outcome, members) -> {
+            tested.forEach((birth, stored) -> {
                 visited.add(birth);
-                assertThat(new TransactionStatus.Finished(outcome, members)).isEqualTo(model.get(birth));
+                assertThat(stored).isEqualTo(model.get(birth));
             });
             assertThat(visited).as("seed %d", seed).containsExactlyElementsOf(model.keySet());
             assertThat(tested.size()).isEqualTo(model.size());
             assertThat(tested.memberLists())
-                    .isEqualTo(model.values().stream()
+                    .containsExactlyInAnyOrderElementsOf(model.values().stream()
                             .map(TransactionStatus.Finished::members)
                             .distinct()
                             .toList());
@@ -114,7 +114,7 @@ class FinishedTransactionsTest {
             }
         }
         for (int i = 2; i < 2_000; i++) {
-            assertThat(late.get(Births.born(1, i)))
+            assertThat(late.get(Horizon.of(Births.born(1, i))))
                     .isEqualTo(new TransactionStatus.Finished(
                             Outcome.COMMITTED, List.of(new MemberVote("p" + i, Vote.YES))));
         }
