@@ -72,6 +72,7 @@
         <mybatis-spring.version>4.0.0</mybatis-spring.version>
         <ratis.version>3.3.0</ratis.version>
         <resilience4j.version>2.4.0</resilience4j.version>
+        <rocksdb.version>10.10.1.1</rocksdb.version>
         <spring-cloud.version>5.0.4</spring-cloud.version>
         <spring-retry.version>2.0.13</spring-retry.version>
         <springdoc.version>3.1.1</springdoc.version>
@@ -175,6 +176,11 @@
                 <groupId>org.apache.ratis</groupId>
                 <artifactId>ratis-metrics-dropwizard3</artifactId>
                 <version>${ratis.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.rocksdb</groupId>
+                <artifactId>rocksdbjni</artifactId>
+                <version>${rocksdb.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.github.resilience4j</groupId>

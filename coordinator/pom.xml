@@ -97,6 +97,10 @@
             <groupId>org.apache.ratis</groupId>
             <artifactId>ratis-metrics-dropwizard3</artifactId>
         </dependency>
+        <dependency>
+            <groupId>org.rocksdb</groupId>
+            <artifactId>rocksdbjni</artifactId>
+        </dependency>
     </dependencies>
 
     <build>

@@ -22,6 +22,7 @@ class ArchitectureTest {
     private static final String PAXOS = "io.assent.coordinator.paxos";
     private static final String ROUTING = "io.assent.coordinator.routing";
     private static final String SECURITY = "io.assent.coordinator.security";
+    private static final String STORE = "io.assent.coordinator.store";
     private static final String NODE = "io.assent.coordinator.node";
 
     @ArchTest
@@ -49,7 +50,19 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule LOG_IS_AN_ADAPTER = HouseRules.arrow(
-            "io.assent.coordinator.raft..", "the log serves the runtime's port", PROTOCOL, LEADER, NODE);
+            "io.assent.coordinator.raft..", "the log serves the runtime's port", PROTOCOL, LEADER, NODE, STORE);
+
+    @ArchTest
+    static final ArchRule STORE_KNOWS_ONLY_THE_STATE =
+            HouseRules.arrow(STORE, "the store implements an interface of the replicated state", IDS, STATE, NODE);
+
+    @ArchTest
+    static final ArchRule ONLY_THE_STORE_SEES_ROCKSDB = noClasses()
+            .that(not(resideInAPackage(STORE)))
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("org.rocksdb..")
+            .because("a call into a closed database crashes the JVM, which only the store guards against");
 
     @ArchTest
     static final ArchRule DELIVERY_IS_AN_ADAPTER = HouseRules.arrow(

@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.store.DiskFacts;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
@@ -16,7 +17,6 @@ import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.FileSystemUtils;
@@ -34,6 +34,7 @@ import org.springframework.util.FileSystemUtils;
 record ClusterRestore(Topology topology, String replica, Path backups) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRestore.class);
+    private static final long CACHE_BYTES = 8 * 1024 * 1024;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
@@ -83,45 +84,60 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
 
     private void write(int group, Path directory) throws IOException {
         Path file = backups.resolve(BackupFile.nameOf(group));
-        BackupFile backup = read(file);
-        GroupState state = backup.state();
-        LogRecord.Founded previous = state.founded();
-        if (previous == null || state.group() != group) {
-            throw new StartupRefusedException(
-                    "The file " + file + " is a backup of "
-                            + (previous == null ? "an empty group" : "group " + state.group()) + ".",
-                    "Name each backup after its group.");
+        Path scratch = directory.resolve("backup");
+        Snapshot backup = unpack(file, scratch.resolve("unpacked"));
+        TermIndex position = backup.getTermIndex();
+        // The store is only rewritten here, so it needs no large cache, and a failure surfaces as an exception.
+        DiskFacts.Settings settings =
+                new DiskFacts.Settings(StoreSettings.directoryOf(topology), CACHE_BYTES, failure -> {});
+        try (GroupStore store = load(group, file, backup, scratch.resolve("store"), settings)) {
+            GroupState state = store.state();
+            LogRecord.Founded previous = state.founded();
+            if (previous == null || state.group() != group) {
+                throw new StartupRefusedException(
+                        "The file " + file + " is a backup of "
+                                + (previous == null ? "an empty group" : "group " + state.group()) + ".",
+                        "Name each backup after its group.");
+            }
+            state.foundAnew(nextIncarnation(previous));
+            GroupStore.Capture capture = store.capture(position);
+            store.flush();
+            store.write(capture, directory.resolve("sm"));
+            LOG.info(
+                    "Restored from a backup: group={} file={} position={} unfinishedTransactions={}",
+                    group,
+                    file,
+                    position,
+                    state.open().size());
         }
-        state.foundAnew(nextIncarnation(previous));
-        TermIndex position = backup.position();
+        FileSystemUtils.deleteRecursively(scratch);
         Path current = Files.createDirectories(directory.resolve("current"));
         // Record a vote for this replica in the backup's term, so that the first term it can lead is the next one.
         Files.writeString(current.resolve("raft-meta"), "term=" + position.getTerm() + "\nvotedFor=" + replica + "\n");
         Files.write(current.resolve("raft-meta.conf"), configurationAt(position).toByteArray());
-        Path snapshots = Files.createDirectories(directory.resolve("sm"));
-        SnapshotStore.write(
-                state,
-                snapshots.resolve(
-                        SimpleStateMachineStorage.getSnapshotFileName(position.getTerm(), position.getIndex())));
-        LOG.info(
-                "Restored from a backup: group={} file={} position={} finishedTransactions={}"
-                        + " unfinishedTransactions={}",
-                group,
-                file,
-                position,
-                state.finishedCount(),
-                state.open().size());
     }
 
-    private static BackupFile read(Path file) {
+    private static Snapshot unpack(Path file, Path directory) {
         try {
-            return BackupFile.read(file);
+            return BackupFile.unpack(file, directory);
         } catch (IOException e) {
-            throw new StartupRefusedException(
-                    "The backup " + file + " cannot be used: " + e.getMessage() + ".",
-                    "Copy the file again, or use another backup.",
-                    e);
+            throw unusable(file, e);
         }
+    }
+
+    private static GroupStore load(int group, Path file, Snapshot backup, Path directory, DiskFacts.Settings settings) {
+        try {
+            return GroupStore.load(group, backup, directory, settings);
+        } catch (IOException e) {
+            throw unusable(file, e);
+        }
+    }
+
+    private static StartupRefusedException unusable(Path file, IOException cause) {
+        return new StartupRefusedException(
+                "The backup " + file + " cannot be used: " + cause.getMessage() + ".",
+                "Copy the file again, or use another backup.",
+                cause);
     }
 
     private LogEntryProto configurationAt(TermIndex position) {

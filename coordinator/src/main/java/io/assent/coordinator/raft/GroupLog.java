@@ -72,7 +72,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         this.id = idOf(group.number());
         this.node = node;
         this.membership = membership;
-        this.machine = new GroupStateMachine(group.number(), this);
+        this.machine = new GroupStateMachine(group.number(), this, node.storeSettings());
         String number = Integer.toString(group.number());
         this.submitter = new BatchSubmitter(number, origin, limits.pendingBatches(), this, this::reportVerdict);
         this.appendTimer = Timer.builder("assent.log.append")
@@ -85,6 +85,11 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
                 .register(meters);
         Gauge.builder("assent.log.queue", submitter, BatchSubmitter::size)
                 .description("Submitted batches whose result is not known yet")
+                .tag("group", number)
+                .register(meters);
+        Gauge.builder("assent.store.size", machine, GroupStateMachine::storeSize)
+                .description("Disk space used by the retained outcomes and idempotency keys")
+                .baseUnit("bytes")
                 .tag("group", number)
                 .register(meters);
         Gauge.builder("assent.leader", this, log -> log.leadership().ready() ? 1 : 0)
@@ -354,6 +359,14 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     @Override
     public void onLogFailed(@Nullable Throwable cause) {
         node.fail("The log of group " + group.number() + " can no longer be written.", cause);
+    }
+
+    @Override
+    public void onStoreFailed(Throwable cause) {
+        node.fail(
+                "The outcomes and keys of group " + group.number() + " can no longer be read or written: "
+                        + cause.getMessage() + ". If the disk is full, free space. " + GroupStateMachine.DAMAGED_STORE,
+                cause);
     }
 
     @Override

@@ -1,13 +1,17 @@
 package io.assent.coordinator.raft;
 
+import io.assent.coordinator.leader.Backups;
+import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.RetainedFacts;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -17,16 +21,15 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * The Ratis state machine that applies a group's log to its {@link GroupState}. It behaves identically on every
@@ -36,21 +39,34 @@ import org.slf4j.LoggerFactory;
  * throws to Ratis, because that would close the group on every replica. If an entry cannot be applied, the state is
  * frozen and the process terminates, so that no response is based on a state that skipped an entry.
  */
-final class GroupStateMachine extends BaseStateMachine {
+final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter.Source {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupStateMachine.class);
     private static final CompletableFuture<Message> APPLIED = CompletableFuture.completedFuture(Message.EMPTY);
-    private static final long SNAPSHOT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** The remedy for a damaged snapshot or store. */
+    static final String DAMAGED_STORE =
+            "If the data is damaged and this is the only node, restore a backup. Otherwise: "
+                    + StartupRefusedException.JOIN_ANEW;
 
     private final Hooks hooks;
-    private final SnapshotStore snapshots = new SnapshotStore();
+    private final StoreSettings settings;
     private final Object installLock = new Object();
+
+    /** Held while an entry is applied, so that a snapshot can capture the state between two entries. */
+    private final Object applyLock = new Object();
+
+    private volatile @Nullable SnapshotStore snapshots;
+    private volatile @Nullable SnapshotWriter writer;
     private volatile GroupState state;
     private volatile boolean frozen;
+
+    /** Whether an entry failed after it may have changed the state. Guarded by {@code applyLock}. */
+    private boolean partlyApplied;
     /** Whether the leader's first entry of its term is being applied. Confined to the applying thread. */
     private boolean leaderReadyPending;
-    /** The earliest {@link System#nanoTime} for the next snapshot attempt, or 0. Confined to the applying thread. */
-    private long snapshotRetryAt;
+    /** The number of stores that have been loaded. Each gets a working directory of its own. */
+    private int loads;
 
     /** Callbacks to the group, invoked on Ratis threads. Implementations must not block or throw. */
     interface Hooks {
@@ -74,11 +90,15 @@ final class GroupStateMachine extends BaseStateMachine {
         /** Called when the log cannot be written or read. */
         void onLogFailed(@Nullable Throwable cause);
 
+        /** Called when the store of outcomes and keys cannot be written or read. */
+        void onStoreFailed(Throwable cause);
+
         /** Called when Ratis has closed the group. */
         void onClosed();
     }
 
-    GroupStateMachine(int group, Hooks hooks) {
+    GroupStateMachine(int group, Hooks hooks, StoreSettings settings) {
+        this.settings = settings;
         this.state = new GroupState(group);
         this.hooks = hooks;
     }
@@ -95,41 +115,59 @@ final class GroupStateMachine extends BaseStateMachine {
                 .startAndTransition(
                         () -> {
                             super.initialize(server, groupId, storage);
-                            snapshots.open(storage);
-                            SingleFileSnapshotInfo latest = snapshots.latest();
-                            if (latest != null) {
-                                load(latest);
-                            }
+                            open(new SnapshotStore(
+                                    storage.getStorageDir().getRoot().toPath()));
                         },
                         IOException.class);
     }
 
-    private void load(SingleFileSnapshotInfo snapshot) throws IOException {
-        GroupState loaded = snapshots.read(snapshot);
-        if (loaded.group() != state.group()) {
-            throw new IOException("The snapshot " + snapshot.getFile() + " belongs to group " + loaded.group()
-                    + ", not " + state.group());
+    private void open(SnapshotStore opened) {
+        try {
+            opened.open();
+            snapshots = opened;
+            FileSystemUtils.deleteRecursively(workingDirectory());
+            writer = new SnapshotWriter(load(opened.getLatestSnapshot()), this, opened, settings);
+        } catch (IOException | RetainedFacts.UnavailableException e) {
+            throw new StartupRefusedException(
+                    "The latest snapshot in " + opened.directory() + " cannot be loaded: " + e.getMessage() + ".",
+                    "If the disk is full or a volume is not mounted, correct that. " + DAMAGED_STORE,
+                    e);
         }
-        state = loaded;
-        setLastAppliedTermIndex(snapshot.getTermIndex());
+    }
+
+    private Path workingDirectory() {
+        return settings.directory().resolve(Integer.toString(state.group()));
+    }
+
+    private GroupStore load(@Nullable Snapshot snapshot) throws IOException {
+        Path directory = workingDirectory().resolve(Integer.toString(loads++));
+        GroupStore loaded = GroupStore.load(state.group(), snapshot, directory, settings.forDisk(this::onStoreFailed));
+        if (loaded.state().group() != state.group()) {
+            loaded.close();
+            throw new IOException("it belongs to group " + loaded.state().group() + ", not " + state.group());
+        }
+        state = loaded.state();
+        if (snapshot != null) {
+            setLastAppliedTermIndex(snapshot.getTermIndex());
+        }
+        return loaded;
     }
 
     /** Syncs a received snapshot to disk and moves to PAUSED. Called before Ratis moves the files into place. */
     @Override
     public void pause() {
         synchronized (installLock) {
-            if (getLifeCycleState() == LifeCycle.State.PAUSED) {
-                return;
-            }
             try {
-                snapshots.syncReceived();
+                snapshots().beginInstallation();
             } catch (IOException e) {
                 // Ratis does not expect this call to fail, but must not discard the log for an unsynced snapshot.
                 hooks.onLogFailed(e);
                 throw new IllegalStateException("Failed to sync the received snapshot to disk", e);
             }
-            getLifeCycle().transition(LifeCycle.State.PAUSING);
-            getLifeCycle().transition(LifeCycle.State.PAUSED);
+            if (getLifeCycleState() != LifeCycle.State.PAUSED) {
+                getLifeCycle().transition(LifeCycle.State.PAUSING);
+                getLifeCycle().transition(LifeCycle.State.PAUSED);
+            }
         }
     }
 
@@ -137,19 +175,34 @@ final class GroupStateMachine extends BaseStateMachine {
     @Override
     public void reinitialize() throws IOException {
         synchronized (installLock) {
-            SingleFileSnapshotInfo installed = snapshots.latestInstalled();
-            if (installed == null) {
-                throw new IOException("The installed snapshot is missing");
-            }
-            getLifeCycle().startAndTransition(() -> load(installed), IOException.class);
-            LOG.info("Installed the leader's snapshot: group={} position={}", state.group(), installed.getTermIndex());
+            getLifeCycle()
+                    .startAndTransition(
+                            () -> writer().replace(() -> load(snapshots().finishInstallation())), IOException.class);
+            LOG.info("Installed the leader's snapshot: group={} position={}", state.group(), getLastAppliedTermIndex());
         }
     }
 
     @Override
     public void close() {
+        SnapshotWriter current = writer;
+        if (current != null && settings.snapshot().onStop()) {
+            try {
+                current.takeNow();
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("Failed to take a snapshot during shutdown: group={}", state.group(), e);
+            }
+        }
         getLifeCycle().checkStateAndClose();
         hooks.onClosed();
+        closeStore();
+    }
+
+    /** Releases the store, even if Ratis has not finished opening the group. */
+    void closeStore() {
+        SnapshotWriter current = writer;
+        if (current != null) {
+            current.close();
+        }
     }
 
     // Appending
@@ -189,6 +242,10 @@ final class GroupStateMachine extends BaseStateMachine {
         if (!frozen) {
             try {
                 apply(entry.getStateMachineLogEntry().getLogData().toByteArray(), position);
+                SnapshotWriter current = writer;
+                if (current != null) {
+                    current.afterEntry();
+                }
             } catch (RuntimeException | Error e) {
                 frozen = true;
                 hooks.onApplyFailed(position, e);
@@ -201,8 +258,13 @@ final class GroupStateMachine extends BaseStateMachine {
         LogEntry entry = LogEntry.ofBytes(content);
         GroupState current = state;
         long authorTerm = entry.term() == LogEntry.NO_TERM ? position.getTerm() : entry.term();
-        List<ApplyResult> results = current.apply(entry.records(), authorTerm, position.getTerm());
-        updateLastAppliedTermIndex(position);
+        List<ApplyResult> results;
+        synchronized (applyLock) {
+            partlyApplied = true;
+            results = current.apply(entry.records(), authorTerm, position.getTerm());
+            updateLastAppliedTermIndex(position);
+            partlyApplied = false;
+        }
         hooks.onApplied(entry, position, Collections.unmodifiableList(results));
     }
 
@@ -212,8 +274,10 @@ final class GroupStateMachine extends BaseStateMachine {
         if (frozen) {
             return;
         }
-        state.advance(term);
-        updateLastAppliedTermIndex(term, index);
+        synchronized (applyLock) {
+            state.advance(term);
+            updateLastAppliedTermIndex(term, index);
+        }
         if (leaderReadyPending) {
             leaderReadyPending = false;
             hooks.onLeaderReady(term);
@@ -248,44 +312,55 @@ final class GroupStateMachine extends BaseStateMachine {
 
     // Snapshots
 
-    /**
-     * Takes a snapshot. Runs on the applying thread, so the state cannot change meanwhile.
-     *
-     * @return the index of the snapshot's last entry, or -1 if no snapshot could be taken
-     */
     @Override
-    public long takeSnapshot() {
-        TermIndex position = getLastAppliedTermIndex();
-        if (frozen || !getLifeCycleState().isRunning() || position.getIndex() < 0 || mustWaitForSnapshot()) {
-            return RaftLog.INVALID_LOG_INDEX;
-        }
-        SingleFileSnapshotInfo latest = snapshots.latest();
-        if (latest != null && latest.getIndex() >= position.getIndex()) {
-            return latest.getIndex();
-        }
-        try {
-            snapshots.write(state, position);
-            snapshotRetryAt = 0;
-            return position.getIndex();
-        } catch (IOException | RuntimeException e) {
-            snapshotRetryAt = System.nanoTime() + SNAPSHOT_RETRY_NANOS;
-            LOG.error("Failed to take a snapshot, will retry later: group={} position={}", state.group(), position, e);
-            return RaftLog.INVALID_LOG_INDEX;
+    public GroupStore.@Nullable Capture capture(GroupStore store) {
+        synchronized (applyLock) {
+            return partlyApplied || !getLifeCycleState().isRunning() ? null : store.capture(getLastAppliedTermIndex());
         }
     }
 
-    /** Returns the newest snapshot on disk, or null if there is none. */
-    @Nullable
-    SingleFileSnapshotInfo latestSnapshot() {
-        return snapshots.latest();
+    @Override
+    public long appliedIndex() {
+        return getLastAppliedTermIndex().getIndex();
     }
 
-    private boolean mustWaitForSnapshot() {
-        return snapshotRetryAt != 0 && System.nanoTime() - snapshotRetryAt < 0;
+    @Override
+    public void purgeLog(long index) throws IOException {
+        var unused = getServer().join().getDivision(getGroupId()).getRaftLog().purge(index);
+    }
+
+    @Override
+    public void onStoreFailed(Throwable cause) {
+        // A failure during startup is reported by the exception that follows.
+        if (writer != null) {
+            hooks.onStoreFailed(cause);
+        }
+    }
+
+    /** Opens a backup that includes at least the given, applied entry. Blocks while the snapshot is written. */
+    Backups.Backup backUp(long index) throws IOException {
+        return writer().backUp(index);
+    }
+
+    /** Returns the size of the store on disk in bytes, or 0 if it is not open. */
+    long storeSize() {
+        SnapshotWriter current = writer;
+        return current == null || !getLifeCycleState().isRunning()
+                ? 0
+                : current.store().size();
+    }
+
+    private SnapshotStore snapshots() {
+        return Objects.requireNonNull(snapshots, "The group is not open");
+    }
+
+    private SnapshotWriter writer() {
+        return Objects.requireNonNull(writer, "The group is not open");
     }
 
     @Override
     public StateMachineStorage getStateMachineStorage() {
-        return snapshots.ratisStorage();
+        SnapshotStore current = snapshots;
+        return current != null ? current : super.getStateMachineStorage();
     }
 }

@@ -18,6 +18,7 @@ import org.springframework.util.unit.DataSize;
  * @param append Submission of batches to the log.
  * @param segment Storage and caching of each group's log segments.
  * @param snapshot Snapshots, which allow earlier log entries to be purged.
+ * @param store Storage of the retained outcomes and idempotency keys.
  * @param space Handling of low disk space.
  * @param stagingTimeout Maximum time for a new replica to catch up.
  * @param transferTimeout Maximum time to wait for a leadership transfer, for example during shutdown.
@@ -35,6 +36,7 @@ public record LogProperties(
         @DefaultValue Append append,
         @DefaultValue Segment segment,
         @DefaultValue Snapshot snapshot,
+        @DefaultValue Store store,
         @DefaultValue Space space,
         @DefaultValue("30s") Duration stagingTimeout,
         @DefaultValue("2s") Duration transferTimeout,
@@ -126,7 +128,7 @@ public record LogProperties(
      *
      * @param threshold Number of log entries after which a snapshot is taken.
      * @param interval Interval at which a snapshot is taken if there are new log entries. Set to 0 to disable.
-     * @param retained Number of snapshots to retain. Must be at least 2, because one may be in transfer to a follower.
+     * @param retained Number of snapshots to retain. Must be at least 2. A snapshot is also retained while a follower fetches it.
      * @param onStop Whether to take a snapshot during shutdown, which slows the shutdown and speeds up the next start.
      */
     public record Snapshot(
@@ -139,6 +141,23 @@ public record LogProperties(
             isTrue(threshold >= 1, "assent.raft.snapshot.threshold must be at least 1");
             isTrue(!interval.isNegative(), "assent.raft.snapshot.interval must not be negative");
             isTrue(retained >= 2, "assent.raft.snapshot.retained must be at least 2");
+        }
+    }
+
+    /**
+     * Storage of the retained outcomes and idempotency keys. The node's groups share both sizes equally.
+     *
+     * @param cacheSize Size of the cache for the store's files. It is allocated outside the heap.
+     * @param bufferSize Maximum heap for outcomes and keys that have not been written to the store yet. They are written
+     *     in the background when half of it is used.
+     */
+    public record Store(
+            @DefaultValue("128MB") DataSize cacheSize,
+            @DefaultValue("32MB") DataSize bufferSize) {
+
+        public Store {
+            requireBetween("store.cache-size", cacheSize, "1MB", "1024GB");
+            requireBetween("store.buffer-size", bufferSize, "4KB", "1GB");
         }
     }
 

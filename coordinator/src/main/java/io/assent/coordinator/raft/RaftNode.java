@@ -42,7 +42,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private final DiskSpace space;
     /** Has one thread per periodic task, so that a task that blocks on Ratis does not delay the others. */
     private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(
-            3, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
+            2, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
 
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -76,6 +76,10 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 .sorted(Comparator.comparingInt(Topology.Group::number))
                 .map(group -> new GroupLog(group, origin, properties.append(), this, membership, meters))
                 .toList();
+    }
+
+    StoreSettings storeSettings() {
+        return StoreSettings.of(topology, properties);
     }
 
     @Override
@@ -127,11 +131,6 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             directory.updateMarker();
             schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
             schedule(this::checkNode, properties.space().checkInterval());
-            if (properties.snapshot().interval().isPositive()) {
-                schedule(
-                        () -> groups.forEach(Snapshots::takeScheduled),
-                        properties.snapshot().interval());
-            }
             started = true;
         } finally {
             if (!started) {
@@ -226,7 +225,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 .filter(log -> log.group().number() == group)
                 .findFirst()
                 .orElseThrow(() -> new IOException("This node does not host group " + group));
-        return Snapshots.backUp(hosted, index);
+        return hosted.machine().backUp(index);
     }
 
     /**
@@ -264,6 +263,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         scheduler.shutdownNow();
         groups.forEach(GroupLog::close);
         closeEngine();
+        groups.forEach(group -> group.machine().closeStore());
         if (directory != null) {
             directory.close();
         }

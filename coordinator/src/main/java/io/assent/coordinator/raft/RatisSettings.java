@@ -50,7 +50,9 @@ final class RatisSettings {
      * RaftServerStarter}.
      */
     static void configureDirectories(RaftProperties settings, Path groups, Path removed) {
-        RaftServerConfigKeys.setStorageDir(settings, List.of(groups.toFile()));
+        // With a relative path, Ratis would send a snapshot's files under names that the follower cannot resolve.
+        RaftServerConfigKeys.setStorageDir(
+                settings, List.of(groups.toAbsolutePath().normalize().toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(settings, removed.toFile());
     }
 
@@ -101,12 +103,12 @@ final class RatisSettings {
     }
 
     private static void configureSnapshots(RaftProperties settings, LogProperties.Snapshot snapshot) {
-        RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(settings, true);
-        RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(settings, snapshot.threshold());
-        RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(settings, snapshot.onStop());
-        RaftServerConfigKeys.Snapshot.setRetentionFileNum(settings, snapshot.retained());
-        // Purge even if a replica is down, so that it cannot fill the other disks. It gets a snapshot on its return.
-        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(settings, true);
+        // SnapshotWriter takes the snapshots and purges the log, because Ratis would do so on the applying thread.
+        RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(settings, false);
+        // Ratis keeps eight chunks of a transfer in the heap.
+        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(settings, SizeInBytes.ONE_MB);
+        // Ratis multiplies this by eight. After a failed transfer, it waits that long before it contacts the follower.
+        GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(settings, TimeDuration.ONE_SECOND);
         RaftServerConfigKeys.Log.setPurgeGap(settings, (int) Math.min(PURGE_GAP, snapshot.threshold()));
     }
 

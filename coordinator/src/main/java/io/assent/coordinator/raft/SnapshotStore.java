@@ -1,149 +1,246 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
-import io.assent.protocol.state.GroupState;
-import io.assent.protocol.state.GroupStateCodec;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import org.apache.ratis.io.MD5Hash;
-import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.storage.FileInfo;
+import java.util.stream.Stream;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
 import org.apache.ratis.statemachine.StateMachineStorage;
-import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
-import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
-import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
 
 /**
- * Stores the snapshots of one group, each as a file with an accompanying MD5 checksum file.
+ * Manages the directory that holds the snapshots of one group.
  *
- * <p>The snapshot directory must contain nothing else, because Ratis replaces the whole directory when it installs a
- * snapshot from the leader.
+ * <p>To install a snapshot from the leader, Ratis receives it into a temporary directory, renames the snapshot
+ * directory aside, and renames the received one into its place. This class completes or undoes what a crash leaves of
+ * that, and syncs what Ratis does not.
  */
-final class SnapshotStore {
+final class SnapshotStore implements StateMachineStorage {
 
-    private static final int BUFFER_BYTES = 64 * 1024;
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotStore.class);
 
-    private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
-    private @Nullable File temporary;
+    /** The time without progress after which a partly received snapshot is deleted. */
+    private static final Duration ABANDONED_AFTER = Duration.ofMinutes(10);
 
-    void open(RaftStorage raftStorage) throws IOException {
-        storage.init(raftStorage);
-        temporary = raftStorage.getStorageDir().getTmpDir();
-    }
+    private final Path root;
+    private final Path directory;
+    private final Path received;
 
-    /** Returns the storage object that Ratis uses. */
-    StateMachineStorage ratisStorage() {
-        return storage;
-    }
+    /** The snapshots that Ratis may have seen, oldest first. */
+    private final List<Snapshot> published = new ArrayList<>();
 
-    /** Returns the newest snapshot, or null if there is none. */
-    @Nullable
-    SingleFileSnapshotInfo latest() {
-        return storage.getLatestSnapshot();
-    }
+    private volatile @Nullable Snapshot latest;
+    private boolean installing;
 
-    /** Rescans the directory after Ratis has replaced it, and returns the newest snapshot or null. */
-    @Nullable
-    SingleFileSnapshotInfo latestInstalled() {
-        return storage.loadLatestSnapshot();
+    /** Creates a store in the directory in which Ratis keeps the group. */
+    SnapshotStore(Path root) {
+        this.root = root;
+        this.directory = root.resolve("sm");
+        this.received = root.resolve("tmp");
     }
 
     /**
-     * Writes a snapshot durably. Once this method returns, the log up to the snapshot may be purged.
+     * Cleans up after a crash and finds the latest snapshot.
      *
-     * @param state the state, which must not change during the call
-     * @param position the last entry that the snapshot includes
+     * @throws IOException if the latest snapshot is missing or its checksums cannot be read
      */
-    void write(GroupState state, TermIndex position) throws IOException {
-        Path directory = temporaryDirectory();
+    synchronized void open() throws IOException {
         Files.createDirectories(directory);
-        checkFreeSpace(directory);
-        Path partialFile = directory.resolve("snapshot.part");
-        try {
-            MD5Hash checksum = encode(state, partialFile);
-            File file = storage.getSnapshotFile(position.getTerm(), position.getIndex());
-            // Write the checksum first: after a crash here, a snapshot without one would not be trusted.
-            MD5FileUtil.saveMD5File(file, checksum);
-            DurableFiles.moveInto(partialFile, file.toPath());
-            storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), checksum), position));
-        } finally {
-            Files.deleteIfExists(partialFile);
+        for (Path displaced : list(root, "sm.tmp")) {
+            if (snapshotsIn(directory).isEmpty()) {
+                FileSystemUtils.deleteRecursively(directory);
+                DurableFiles.moveInto(displaced, directory);
+                LOG.info(
+                        "Restored the snapshots that an interrupted installation had moved aside: directory={}",
+                        directory);
+            } else {
+                FileSystemUtils.deleteRecursively(displaced);
+            }
+        }
+        for (Path leftover : list(received, "")) {
+            FileSystemUtils.deleteRecursively(leftover);
+        }
+        FileSystemUtils.deleteRecursively(stagingDirectory());
+        scan();
+    }
+
+    private void scan() throws IOException {
+        List<Path> found = snapshotsIn(directory);
+        long index = found.isEmpty() ? RaftLog.INVALID_LOG_INDEX : indexOf(found.getLast());
+        long expected = recordedIndex();
+        if (index < expected) {
+            throw new IOException("the snapshot at log index " + expected + " is missing");
+        }
+        published.clear();
+        if (!found.isEmpty()) {
+            add(Snapshot.at(found.getLast()));
         }
     }
 
-    /** Writes a snapshot for a group that is not open. Syncs the content, but not the checksum or the directory. */
-    static void write(GroupState state, Path file) throws IOException {
-        MD5FileUtil.saveMD5File(file.toFile(), encode(state, file));
+    /** Records the index outside the snapshot directory, so that the loss of the latest snapshot is detected. */
+    private void add(Snapshot snapshot) throws IOException {
+        if (snapshot.getIndex() != recordedIndex()) {
+            DurableFiles.write(indexFile(), snapshot.getIndex() + "\n");
+        }
+        published.add(snapshot);
+        latest = snapshot;
     }
 
-    private static MD5Hash encode(GroupState state, Path file) throws IOException {
-        MessageDigest digest = MD5FileUtil.newMD5();
-        try (DataOutputStream out = new DataOutputStream(
-                new BufferedOutputStream(new DigestOutputStream(Files.newOutputStream(file), digest), BUFFER_BYTES))) {
-            GroupStateCodec.write(state, out);
-        }
-        DurableFiles.force(file);
-        return MD5Hash.newInstance(digest.digest());
+    /** Returns the recorded index of the latest snapshot. A missing or damaged record proves nothing, and is ignored. */
+    private long recordedIndex() throws IOException {
+        String text = Files.exists(indexFile()) ? Files.readString(indexFile(), StandardCharsets.ISO_8859_1) : "";
+        return text.matches("[0-9]{1,18}\n") ? Long.parseLong(text.strip()) : RaftLog.INVALID_LOG_INDEX;
     }
 
-    /** Requires free space of twice the previous snapshot's size, so that a snapshot does not fill the disk. */
-    private void checkFreeSpace(Path directory) throws IOException {
-        SingleFileSnapshotInfo last = latest();
-        long needed = last == null ? 0 : 2 * last.getFile().getFileSize();
-        long free = Files.getFileStore(directory).getUsableSpace();
-        if (free < needed) {
-            throw new IOException("A snapshot may need " + needed + " bytes, but only " + free + " are free");
-        }
+    private Path indexFile() {
+        return root.resolve("snapshot-index");
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Returns the directory in which a snapshot is written before it is published. */
+    Path stagingDirectory() {
+        return root.resolve("snapshot.part");
     }
 
     /**
-     * Reads and verifies a snapshot.
+     * Moves a synced snapshot into place. Once this method returns, the log up to the snapshot may be purged.
      *
-     * @throws IOException if the snapshot cannot be read or does not match its checksum
+     * @throws IOException if it fails, or if a snapshot from the leader is being installed
      */
-    GroupState read(SingleFileSnapshotInfo snapshot) throws IOException {
-        Path file = snapshot.getFile().getPath();
-        MD5Hash expected = snapshot.getFile().getFileDigest();
-        MessageDigest digest = MD5FileUtil.newMD5();
-        GroupState state;
-        try (DigestInputStream bytes = new DigestInputStream(Files.newInputStream(file), digest);
-                DataInputStream in = new DataInputStream(new BufferedInputStream(bytes, BUFFER_BYTES))) {
-            state = GroupStateCodec.read(in);
-            in.transferTo(OutputStream.nullOutputStream());
-        } catch (IOException | RuntimeException e) {
-            throw new IOException("The snapshot " + file + " cannot be read", e);
+    synchronized Snapshot publish(Path staged) throws IOException {
+        if (installing) {
+            throw new IOException("A snapshot from the leader is being installed");
         }
-        MD5Hash checksum = MD5Hash.newInstance(digest.digest());
-        if (!checksum.equals(expected)) {
-            throw new IOException(
-                    "The snapshot " + file + " does not match its checksum: " + checksum + " instead of " + expected);
+        Path target = Files.createDirectories(directory).resolve(staged.getFileName());
+        if (!Files.isDirectory(staged)) {
+            // Move the checksum first: after a crash here, a snapshot without one would not be trusted.
+            DurableFiles.moveInto(Snapshot.checksumFileOf(staged), Snapshot.checksumFileOf(target));
         }
-        return state;
+        DurableFiles.moveInto(staged, target);
+        Snapshot snapshot = Snapshot.at(target);
+        add(snapshot);
+        return snapshot;
     }
 
-    /**
-     * Syncs the files of a snapshot received from the leader. Ratis does not sync them, yet discards the log that the
-     * snapshot replaces as soon as it has moved them into place.
-     */
-    void syncReceived() throws IOException {
-        DurableFiles.forceTree(temporaryDirectory());
+    /** Returns the index of the oldest snapshot that is being transferred, or {@link Long#MAX_VALUE} if none is. */
+    synchronized long oldestInTransfer(long nanoTime) {
+        return published.stream()
+                .filter(snapshot -> snapshot.isInTransfer(nanoTime))
+                .mapToLong(Snapshot::getIndex)
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
-    private Path temporaryDirectory() {
-        return Objects.requireNonNull(temporary, "The snapshot store is not open")
-                .toPath();
+    /** Deletes all snapshots except the given number of latest ones and those that are being transferred. */
+    synchronized void deleteOld(int retained, long nanoTime) throws IOException {
+        if (installing) {
+            return;
+        }
+        List<Path> all = snapshotsIn(directory);
+        for (Path old : all.subList(0, Math.max(0, all.size() - retained))) {
+            if (published.stream()
+                    .noneMatch(snapshot -> snapshot.path().equals(old) && snapshot.isInTransfer(nanoTime))) {
+                published.removeIf(snapshot -> snapshot.path().equals(old));
+                FileSystemUtils.deleteRecursively(old);
+                Files.deleteIfExists(Snapshot.checksumFileOf(old));
+            }
+        }
     }
+
+    /** Deletes what failed transfers have left behind. Only the most recently written one can still be running. */
+    synchronized void deleteAbandonedTransfers(Instant now) throws IOException {
+        if (installing) {
+            return;
+        }
+        Map<Path, Instant> written = new HashMap<>();
+        for (Path transfer : list(received, "snapshot-")) {
+            written.put(transfer, lastWrite(transfer));
+        }
+        for (Map.Entry<Path, Instant> transfer : written.entrySet()) {
+            Instant last = transfer.getValue();
+            if (last.isBefore(Collections.max(written.values())) || last.isBefore(now.minus(ABANDONED_AFTER))) {
+                FileSystemUtils.deleteRecursively(transfer.getKey());
+            }
+        }
+    }
+
+    private static Instant lastWrite(Path tree) throws IOException {
+        try (Stream<Path> paths = Files.walk(tree)) {
+            return Instant.ofEpochMilli(
+                    paths.mapToLong(path -> path.toFile().lastModified()).max().orElse(0));
+        }
+    }
+
+    /** Syncs a received snapshot, and stops changing the directory that Ratis is about to replace. */
+    synchronized void beginInstallation() throws IOException {
+        installing = true;
+        DurableFiles.forceTree(received);
+    }
+
+    /** Syncs the replaced directory, and returns the installed snapshot. */
+    synchronized Snapshot finishInstallation() throws IOException {
+        DurableFiles.forceDirectory(root);
+        scan();
+        installing = false;
+        if (published.isEmpty()) {
+            throw new IOException("The installed snapshot is missing");
+        }
+        return published.getLast();
+    }
+
+    /** Returns the paths of the snapshots in a directory, oldest first. */
+    private static List<Path> snapshotsIn(Path parent) throws IOException {
+        return list(parent, "").stream()
+                .filter(path -> Snapshot.positionOf(path) != null)
+                .sorted(Comparator.comparingLong(SnapshotStore::indexOf))
+                .toList();
+    }
+
+    private static long indexOf(Path snapshot) {
+        return Objects.requireNonNull(Snapshot.positionOf(snapshot)).getIndex();
+    }
+
+    private static List<Path> list(Path parent, String prefix) throws IOException {
+        if (!Files.isDirectory(parent)) {
+            return List.of();
+        }
+        try (Stream<Path> paths = Files.list(parent)) {
+            return paths.filter(path -> String.valueOf(path.getFileName()).startsWith(prefix))
+                    .toList();
+        }
+    }
+
+    @Override
+    public @Nullable Snapshot getLatestSnapshot() {
+        return latest;
+    }
+
+    @Override
+    public void init(RaftStorage storage) {}
+
+    @Override
+    public void format() {}
+
+    /** Does nothing, because {@link SnapshotWriter} deletes old snapshots. */
+    @Override
+    public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) {}
 }

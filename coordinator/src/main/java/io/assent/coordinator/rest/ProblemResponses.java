@@ -7,6 +7,7 @@ import io.assent.coordinator.security.AccessRefusedException;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
+import io.assent.protocol.state.RetainedFacts;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +61,13 @@ final class ProblemResponses {
                 create(UnreadableBody.explain(e.getCause()), new HttpHeaders(), path);
             case JacksonException e -> create(UnreadableBody.explain(e), new HttpHeaders(), path);
             case NoLeaderException e -> noLeader(e, method.equals("GET"), path);
+            case RetainedFacts.UnavailableException e ->
+                create(
+                        Problem.of(
+                                ProblemType.NOT_READY,
+                                "This node cannot read its stored outcomes. Send the request to another node."),
+                        new HttpHeaders(),
+                        path);
             case ErrorResponse e -> blank(e.getStatusCode().value(), e.getHeaders(), path);
             default -> {
                 LOG.error("Request failed with an unexpected exception: method={} path={}", method, path, failure);

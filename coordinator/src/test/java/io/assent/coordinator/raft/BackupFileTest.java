@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.assent.coordinator.store.DiskFacts;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.EarlierIncarnation;
@@ -43,10 +44,15 @@ class BackupFileTest {
 
     @Test
     void theFirstFormatIsRead() throws IOException {
-        BackupFile backup = BackupFile.read(file(firstFormat()));
+        Snapshot backup = BackupFile.unpack(file(firstFormat()), directory);
+        assertThat(backup.getTermIndex()).isEqualTo(TermIndex.valueOf(1, 12));
+        DiskFacts.Settings settings = new DiskFacts.Settings(directory, 1 << 20, failure -> {});
+        try (GroupStore store = GroupStore.load(0, backup, directory.resolve("store"), settings)) {
+            assertRestoredGroup(store.state());
+        }
+    }
 
-        GroupState state = backup.state();
-        assertThat(backup.position()).isEqualTo(TermIndex.valueOf(1, 12));
+    private static void assertRestoredGroup(GroupState state) {
         assertThat(state.earlier())
                 .singleElement()
                 .extracting(EarlierIncarnation::lastTerm)
@@ -66,13 +72,15 @@ class BackupFileTest {
     @Test
     void aNewerFormatAndSomethingElseAreToldApart() throws IOException {
         byte[] newer = firstFormat();
-        newer["ASSENT-BACKUP".length()] = 2;
+        newer["ASSENT-BACKUP".length()] = 3;
         Path file = file(newer);
-        assertThatIOException().isThrownBy(() -> BackupFile.read(file)).withMessageContaining("has format 2");
+        assertThatIOException()
+                .isThrownBy(() -> BackupFile.unpack(file, directory))
+                .withMessageContaining("has format 3");
 
         Files.writeString(file, "{\"status\":503}");
         assertThatIOException()
-                .isThrownBy(() -> BackupFile.read(file))
+                .isThrownBy(() -> BackupFile.unpack(file, directory))
                 .withMessageContaining("is not an Assent backup");
     }
 }

@@ -9,6 +9,7 @@ import io.assent.coordinator.leader.Backups.Backup;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.coordinator.store.DiskFacts;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.TransactionStatus;
@@ -157,7 +158,11 @@ class ClusterRestoreTest {
         Backup backup = last.raft().take(0, last.log(0).appliedIndex());
         Files.copy(backup.content(), fileOf(0), StandardCopyOption.REPLACE_EXISTING);
         backup.content().close();
-        assertThat(BackupFile.read(fileOf(0)).state().open()).hasSize(3);
+        Snapshot snapshot = BackupFile.unpack(fileOf(0), directory.resolve("unpacked"));
+        DiskFacts.Settings settings = new DiskFacts.Settings(directory, 1 << 20, failure -> {});
+        try (GroupStore store = GroupStore.load(0, snapshot, directory.resolve("store"), settings)) {
+            assertThat(store.state().open()).hasSize(3);
+        }
     }
 
     @Test

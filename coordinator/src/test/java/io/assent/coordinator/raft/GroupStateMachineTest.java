@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.TransactionStatus;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -26,7 +28,11 @@ class GroupStateMachineTest {
     private static final TransactionId ID = Records.id(0, 3, 1);
 
     private final List<String> told = new ArrayList<>();
-    private final GroupStateMachine machine = new GroupStateMachine(0, new ToldHooks());
+    private final GroupStateMachine machine = new GroupStateMachine(
+            0,
+            new ToldHooks(),
+            new StoreSettings(
+                    Path.of("unused"), 1, 1, LogCluster.properties(Map.of()).snapshot()));
 
     @Test
     void anEntryIsAppliedInItsTermWhoeverProposedIt() {
@@ -58,7 +64,6 @@ class GroupStateMachineTest {
         assertThat(machine.state().read(ID)).isNotInstanceOf(TransactionStatus.Open.class);
         assertThat(machine.state().lastTerm()).isEqualTo(3);
         assertThat(machine.getLastAppliedTermIndex()).isEqualTo(TermIndex.valueOf(3, 1));
-        assertThat(machine.takeSnapshot()).isNegative();
     }
 
     @Test
@@ -115,6 +120,11 @@ class GroupStateMachineTest {
         @Override
         public void onLogFailed(@Nullable Throwable cause) {
             told.add("failed");
+        }
+
+        @Override
+        public void onStoreFailed(Throwable cause) {
+            told.add("store failed");
         }
 
         @Override

@@ -29,8 +29,7 @@ class LogPropertiesTest {
         assertThat(RaftServerConfigKeys.Log.corruptionPolicy(settings))
                 .isEqualTo(RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         assertThat(RaftServerConfigKeys.Read.leaderLeaseEnabled(settings)).isFalse();
-        assertThat(RaftServerConfigKeys.Snapshot.retentionFileNum(settings)).isEqualTo(2);
-        assertThat(RaftServerConfigKeys.Log.purgeUptoSnapshotIndex(settings)).isTrue();
+        assertThat(RaftServerConfigKeys.Snapshot.autoTriggerEnabled(settings)).isFalse();
         assertThat(RaftServerConfigKeys.closeThreshold(settings).toLong(TimeUnit.DAYS))
                 .isEqualTo(3_650);
     }

@@ -1,0 +1,252 @@
+package io.assent.coordinator.raft;
+
+import io.assent.coordinator.leader.Backups;
+import io.assent.coordinator.store.BufferedFacts;
+import io.assent.protocol.state.ClusterVersion;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * Flushes the write buffer of a group and takes its snapshots on a background thread, so that commits continue
+ * meanwhile. The same thread deletes expired facts and old snapshots, and purges the log.
+ *
+ * <p>A snapshot is due when half of the buffer is used, after the configured number of entries, and at the configured
+ * interval. At cluster version 0, a snapshot rewrites all facts, so a half-used buffer is only flushed.
+ */
+final class SnapshotWriter implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
+
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RECLAIM_PAUSE_MILLIS = 20;
+    private static final long CLEANUP_INTERVAL_MILLIS = 5_000;
+
+    /** How long a replaced store stays open for the requests that are still reading it. */
+    private static final long RETIREMENT_SECONDS = 10;
+
+    private final Source source;
+    private final SnapshotStore snapshots;
+    private final StoreSettings settings;
+    private final ScheduledThreadPoolExecutor thread;
+    private final LogPurge purge = new LogPurge();
+    private final Set<GroupStore> retired = ConcurrentHashMap.newKeySet();
+    private volatile GroupStore store;
+
+    /** The {@link System#nanoTime} before which no automatic snapshot is attempted. */
+    private volatile long retryAt = System.nanoTime();
+
+    /** The last run that the applying thread has requested. Confined to that thread. */
+    private Future<?> requested = CompletableFuture.completedFuture(true);
+
+    /** Whether expired facts are being deleted. Confined to the background thread. */
+    private boolean reclaiming;
+
+    /** The state machine whose snapshots are taken. */
+    interface Source {
+
+        /** Captures the store between two entries, or returns null if the state must not be persisted. */
+        GroupStore.@Nullable Capture capture(GroupStore store);
+
+        /** Returns the index of the last applied entry. */
+        long appliedIndex();
+
+        /** Purges the log up to an entry that a durable snapshot includes. */
+        void purgeLog(long index) throws IOException;
+
+        /** Called if facts cannot be written, after which the buffer can no longer be emptied. */
+        void onStoreFailed(Throwable cause);
+    }
+
+    SnapshotWriter(GroupStore store, Source source, SnapshotStore snapshots, StoreSettings settings) {
+        this.store = store;
+        this.source = source;
+        this.snapshots = snapshots;
+        this.settings = settings;
+        thread = new ScheduledThreadPoolExecutor(
+                1,
+                Thread.ofPlatform()
+                        .name("assent-snapshot-" + store.state().group())
+                        .daemon()
+                        .factory(),
+                new ThreadPoolExecutor.DiscardPolicy());
+        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        repeat(this::cleanUp, CLEANUP_INTERVAL_MILLIS);
+        if (settings.snapshot().interval().isPositive()) {
+            repeat(
+                    () -> runInBackground(true),
+                    Math.max(1, settings.snapshot().interval().toMillis()));
+        }
+    }
+
+    private void repeat(Runnable task, long millis) {
+        var unused = thread.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    GroupStore store() {
+        return store;
+    }
+
+    /** Switches to the store of an installed snapshot, after any running snapshot of the old one has ended. */
+    synchronized void replace(Loader loader) throws IOException {
+        GroupStore old = store;
+        store = loader.load();
+        retired.add(old);
+        var unused = thread.schedule(
+                () -> {
+                    old.close();
+                    retired.remove(old);
+                },
+                RETIREMENT_SECONDS,
+                TimeUnit.SECONDS);
+    }
+
+    interface Loader {
+        GroupStore load() throws IOException;
+    }
+
+    /** Starts the work that is due after an entry, and waits for it if the buffer is full. Runs on the applying thread. */
+    void afterEntry() {
+        BufferedFacts buffer = store.buffer();
+        if (requested.isDone() && (buffer.currentBytes() >= settings.bufferBytes() / 2 || isSnapshotDue())) {
+            requested = thread.submit(() -> runInBackground(false));
+        }
+        while (buffer.totalBytes() >= settings.bufferBytes() && !requested.isDone() && !thread.isShutdown()) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    private boolean isSnapshotDue() {
+        Snapshot latest = snapshots.getLatestSnapshot();
+        long entries = source.appliedIndex() - (latest == null ? RaftLog.INVALID_LOG_INDEX : latest.getIndex());
+        boolean converts = latest != null && latest.checkpoint() == null && usesCheckpoints();
+        return (entries >= settings.snapshot().threshold() || converts) && System.nanoTime() - retryAt >= 0;
+    }
+
+    private boolean usesCheckpoints() {
+        return store.state().version() >= ClusterVersion.RETENTION;
+    }
+
+    private void runInBackground(boolean scheduled) {
+        try {
+            run(scheduled || usesCheckpoints() || isSnapshotDue());
+        } catch (IOException | RuntimeException e) {
+            retryAt = System.nanoTime() + RETRY_NANOS;
+            if (!thread.isShutdown()) {
+                LOG.error(
+                        "Failed to take a snapshot, will retry later: group={}",
+                        store.state().group(),
+                        e);
+            }
+        }
+        cleanUp();
+        if (!reclaiming) {
+            reclaim();
+        }
+    }
+
+    /** Takes a snapshot on the calling thread, unless the latest one includes every applied entry. */
+    void takeNow() throws IOException {
+        run(true);
+    }
+
+    /** Takes a snapshot and opens it as a backup, before a newer one can replace it. */
+    synchronized Backups.Backup backUp(long index) throws IOException {
+        takeNow();
+        Snapshot snapshot = snapshots.getLatestSnapshot();
+        if (snapshot == null || snapshot.getIndex() < index) {
+            throw new IOException(
+                    "Failed to take a snapshot of group " + store.state().group());
+        }
+        return BackupFile.open(snapshot);
+    }
+
+    private synchronized void run(boolean publish) throws IOException {
+        Snapshot latest = snapshots.getLatestSnapshot();
+        if (source.appliedIndex() <= (latest == null ? RaftLog.INVALID_LOG_INDEX : latest.getIndex())) {
+            return;
+        }
+        long start = System.nanoTime();
+        GroupStore.Capture capture = flush();
+        if (capture != null && publish) {
+            try {
+                Snapshot snapshot = snapshots.publish(store.write(capture, snapshots.stagingDirectory()));
+                LOG.debug(
+                        "Took a snapshot: group={} position={} bytes={} millis={}",
+                        store.state().group(),
+                        capture.position(),
+                        snapshot.size(),
+                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+            } finally {
+                FileSystemUtils.deleteRecursively(snapshots.stagingDirectory());
+            }
+        }
+    }
+
+    private GroupStore.@Nullable Capture flush() {
+        try {
+            GroupStore.Capture capture = source.capture(store);
+            if (capture != null) {
+                store.flush();
+            }
+            return capture;
+        } catch (RuntimeException | Error e) {
+            source.onStoreFailed(e);
+            throw e;
+        }
+    }
+
+    private void reclaim() {
+        synchronized (this) {
+            reclaiming = store.reclaim();
+        }
+        if (reclaiming) {
+            var unused = thread.schedule(this::reclaim, RECLAIM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void cleanUp() {
+        try {
+            long now = System.nanoTime();
+            snapshots.deleteOld(settings.snapshot().retained(), now);
+            snapshots.deleteAbandonedTransfers(Instant.now());
+            Snapshot latest = snapshots.getLatestSnapshot();
+            if (latest != null) {
+                long index = purge.advance(latest.getIndex(), latest.size(), snapshots.oldestInTransfer(now), now);
+                if (index != RaftLog.INVALID_LOG_INDEX) {
+                    source.purgeLog(index);
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            if (!thread.isShutdown()) {
+                LOG.warn(
+                        "Failed to delete old snapshots and log entries, will retry later: group={}",
+                        store.state().group(),
+                        e);
+            }
+        }
+    }
+
+    /** Waits for a running snapshot, and closes the store. */
+    @Override
+    public void close() {
+        thread.shutdown();
+        synchronized (this) {
+            retired.forEach(GroupStore::close);
+            store.close();
+        }
+        thread.close();
+    }
+}

@@ -1,0 +1,172 @@
+package io.assent.coordinator.store;
+
+import io.assent.protocol.state.GroupState.KeyedBegin;
+import io.assent.protocol.state.Horizon;
+import io.assent.protocol.state.InMemoryFacts;
+import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.TransactionStatus;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
+
+/**
+ * Buffers new facts in the heap in front of a store, so that applying the log never waits for a write to disk.
+ *
+ * <p>The thread that applies the log writes to the current buffer. {@link #freeze} starts a new buffer between two log
+ * entries, and {@link #flush} copies the frozen one to the store on another thread. The store then reflects exactly
+ * that log entry until the next flush, which is what a snapshot needs. Readers check the current buffer, the frozen one
+ * and the store, in the order in which a fact moves through them.
+ */
+public final class BufferedFacts implements RetainedFacts {
+
+    // Upper estimates of heap use, apart from the characters of strings.
+    private static final int OUTCOME_BYTES = 16;
+    private static final int MEMBER_BYTES = 96;
+    private static final int KEY_BYTES = 300;
+
+    private final RetainedFacts store;
+
+    /** The current buffer, followed by the frozen one if there is one. Replaced as a whole. */
+    private volatile List<Buffer> buffers = List.of(new Buffer());
+
+    private volatile Horizon horizon = Horizon.NONE;
+
+    private static final class Buffer {
+        final InMemoryFacts facts = new InMemoryFacts();
+        final AtomicLong bytes = new AtomicLong();
+
+        /** Whether all older facts were cleared while this buffer was the current one. */
+        volatile boolean hidesOlder;
+
+        /** The horizon at the moment when this buffer was frozen. */
+        volatile Horizon frozenAt = Horizon.NONE;
+
+        void copyTo(RetainedFacts target) {
+            if (hidesOlder) {
+                target.clear();
+            }
+            facts.forEachOutcome(target::putOutcome);
+            facts.forEachKey(target::putKey);
+        }
+    }
+
+    public BufferedFacts(RetainedFacts store) {
+        this.store = store;
+    }
+
+    @Override
+    public TransactionStatus.@Nullable Finished outcome(Horizon birth) {
+        TransactionStatus.Finished outcome = find(facts -> facts.outcome(birth));
+        return birth.compareTo(horizon) <= 0 ? null : outcome;
+    }
+
+    @Override
+    public @Nullable KeyedBegin key(String key) {
+        KeyedBegin begin = find(facts -> facts.key(key));
+        return begin == null || horizon.covers(begin.transaction()) ? null : begin;
+    }
+
+    private <T> @Nullable T find(Function<RetainedFacts, @Nullable T> lookup) {
+        for (Buffer buffer : buffers) {
+            T found = lookup.apply(buffer.facts);
+            if (found != null || buffer.hidesOlder) {
+                return found;
+            }
+        }
+        return lookup.apply(store);
+    }
+
+    @Override
+    public void putOutcome(Horizon birth, TransactionStatus.Finished outcome) {
+        Buffer current = buffers.getFirst();
+        current.facts.putOutcome(birth, outcome);
+        current.bytes.addAndGet(
+                OUTCOME_BYTES + (long) MEMBER_BYTES * outcome.members().size());
+    }
+
+    @Override
+    public void putKey(String key, KeyedBegin begin) {
+        Buffer current = buffers.getFirst();
+        current.facts.putKey(key, begin);
+        current.bytes.addAndGet((long) KEY_BYTES + key.length() + begin.digest().length());
+    }
+
+    @Override
+    public void forget(Horizon next) {
+        horizon = next;
+        buffers.getFirst().facts.forget(next);
+    }
+
+    @Override
+    public void clear() {
+        Buffer current = buffers.getFirst();
+        current.hidesOlder = true;
+        current.facts.clear();
+        horizon = Horizon.NONE;
+    }
+
+    /** Copies every fact into the heap first. Snapshots list the store instead. */
+    @Override
+    public void forEachOutcome(BiConsumer<Horizon, TransactionStatus.Finished> visitor) {
+        merged().forEachOutcome(visitor);
+    }
+
+    /** Copies every fact into the heap first. Snapshots list the store instead. */
+    @Override
+    public void forEachKey(BiConsumer<String, KeyedBegin> visitor) {
+        merged().forEachKey(visitor);
+    }
+
+    private InMemoryFacts merged() {
+        List<Buffer> oldestFirst = buffers.reversed();
+        Map<String, KeyedBegin> keys = new HashMap<>();
+        InMemoryFacts all = new InMemoryFacts();
+        store.forEachOutcome(all::putOutcome);
+        store.forEachKey(keys::put);
+        for (Buffer buffer : oldestFirst) {
+            if (buffer.hidesOlder) {
+                all.clear();
+                keys.clear();
+            }
+            buffer.facts.forEachOutcome(all::putOutcome);
+            buffer.facts.forEachKey(keys::put);
+        }
+        keys.forEach(all::putKey);
+        all.forget(horizon);
+        return all;
+    }
+
+    /** Returns the estimated heap use of the current buffer. */
+    public long currentBytes() {
+        return buffers.getFirst().bytes.get();
+    }
+
+    /** Returns the estimated heap use of both buffers. */
+    public long totalBytes() {
+        List<Buffer> both = buffers;
+        return both.getFirst().bytes.get()
+                + (both.size() > 1 ? both.getLast().bytes.get() : 0);
+    }
+
+    /** Starts a new buffer. No thread may write meanwhile, and the previous frozen buffer must have been flushed. */
+    public void freeze() {
+        Assert.state(buffers.size() == 1, "The frozen buffer has not been flushed");
+        Buffer frozen = buffers.getFirst();
+        frozen.frozenAt = horizon;
+        buffers = List.of(new Buffer(), frozen);
+    }
+
+    /** Copies the frozen buffer to the store, and only then drops it. Must be called by the thread that froze it. */
+    public void flush() {
+        Assert.state(buffers.size() == 2, "No buffer is frozen");
+        Buffer frozen = buffers.getLast();
+        frozen.copyTo(store);
+        store.forget(frozen.frozenAt);
+        buffers = List.of(buffers.getFirst());
+    }
+}

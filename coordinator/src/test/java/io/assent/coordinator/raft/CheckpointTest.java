@@ -1,0 +1,256 @@
+package io.assent.coordinator.raft;
+
+import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.coordinator.leader.Backups;
+import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.SystemTest;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.state.ClusterVersion;
+import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.LogRecord;
+import io.assent.protocol.state.MemberVote;
+import io.assent.protocol.state.TransactionStatus;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.util.FileSystemUtils;
+
+/** Tests snapshots of both formats on running nodes: conversion, installation, backups and damage. */
+@SystemTest
+class CheckpointTest {
+
+    private static final Map<String, String> SMALL = Map.of(
+            "segment.size", "16KB",
+            "segment.preallocated", "4KB",
+            "snapshot.threshold", "20",
+            "store.buffer-size", "16KB",
+            "election.timeout-min", "300ms",
+            "election.timeout-max", "600ms");
+
+    @TempDir
+    private Path directory;
+
+    private final List<TransactionId> committed = new ArrayList<>();
+
+    /** Commits keyed transactions, one log entry for every three. */
+    private void commit(LogCluster cluster, int entries) {
+        int wanted = committed.size() + 3 * entries;
+        for (int sequence = committed.size() * 10; committed.size() < wanted; sequence += 3) {
+            long term = cluster.node(cluster.awaitLeader(0)).log(0).leadership().term();
+            List<TransactionId> ids = IntStream.range(sequence, sequence + 3)
+                    .mapToObj(n -> Records.id(0, term, n))
+                    .toList();
+            LogRecord[] records = ids.stream()
+                    .flatMap(id -> Stream.of(
+                            new LogRecord.Enrolled(id, null, 1, 2, "key-" + id, "digest"),
+                            Records.decided(id),
+                            new LogRecord.Acknowledged(id, List.of("bank-a", "bank-b"))))
+                    .toArray(LogRecord[]::new);
+            // After an election, the records of the earlier term have no effect.
+            if (cluster.commit(0, records).term() == term) {
+                committed.addAll(ids);
+            }
+        }
+    }
+
+    private void assertIntact(Node node) {
+        GroupState state = node.log(0).state();
+        assertThat(committed).isNotEmpty().allSatisfy(id -> {
+            assertThat(state.read(id))
+                    .isEqualTo(new TransactionStatus.Finished(Outcome.COMMITTED, MemberVote.of(Records.members())));
+            assertThat(state.begunUnder("key-" + id)).isEqualTo(new GroupState.KeyedBegin(id, "digest"));
+        });
+    }
+
+    private static Snapshot awaitSnapshot(Node node, boolean checkpoint) {
+        return await().atMost(PATIENCE)
+                .until(
+                        () -> (Snapshot) node.log(0).machine().getLatestSnapshot(),
+                        snapshot -> snapshot != null && (snapshot.checkpoint() != null) == checkpoint);
+    }
+
+    private static void awaitPurge(Node node, long index) {
+        await().atMost(PATIENCE).until(() -> node.log(0).division().getRaftLog().getStartIndex() > index);
+    }
+
+    private static Node restart(LogCluster cluster) {
+        cluster.kill(1);
+        Node node = cluster.start(1);
+        cluster.awaitLeader(0);
+        return node;
+    }
+
+    private static LogCluster start(Path path, int nodes, int version) {
+        LogCluster cluster = new LogCluster(path, nodes, 1, SMALL).startAll();
+        cluster.commit(0, Records.founded(), new LogRecord.Version(version));
+        return cluster;
+    }
+
+    @Test
+    void snapshotsKeepTheOldFormatUntilTheVersionIsRaised() throws IOException {
+        try (LogCluster cluster = start(directory, 1, ClusterVersion.ORIGINAL)) {
+            commit(cluster, 50);
+            Snapshot file = awaitSnapshot(restart(cluster), false);
+            assertIntact(cluster.node(1));
+            try (InputStream in = Files.newInputStream(file.path())) {
+                assertThat(in.read())
+                        .as("the format that released versions write")
+                        .isEqualTo(2);
+            }
+
+            cluster.commit(0, new LogRecord.Version(ClusterVersion.RETENTION));
+            awaitSnapshot(cluster.node(1), true);
+            assertIntact(restart(cluster));
+            commit(cluster, 50);
+            assertIntact(restart(cluster));
+        }
+    }
+
+    @Test
+    void theLogIsNotPurgedWhileSnapshotsFail() throws IOException {
+        try (LogCluster cluster = start(directory, 1, ClusterVersion.RETENTION)) {
+            Path snapshots = groupDirectory(cluster.dataDir(1)).resolve("sm");
+            Files.delete(snapshots);
+            Files.createFile(snapshots);
+            commit(cluster, 60);
+            Node node = cluster.node(1);
+            assertThatIOException().isThrownBy(() -> node.raft().take(0, 0));
+
+            assertThat(node.log(0).division().getRaftLog().getStartIndex()).isZero();
+            assertIntact(node);
+            Files.delete(snapshots);
+            assertIntact(restart(cluster));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
+    void aFollowerInstallsASnapshotEvenIfTheDataDirectoryIsRelative(int version) {
+        Path relative = Path.of("").toAbsolutePath().relativize(directory);
+        try (LogCluster cluster = start(relative, 3, version)) {
+            commit(cluster, 25);
+            int away = cluster.awaitLeader(0) % 3 + 1;
+            cluster.stop(away);
+            long left = cluster.commit(0).index();
+            commit(cluster, 100);
+            cluster.running().forEach(node -> awaitPurge(node, left + 1));
+
+            cluster.start(away);
+            commit(cluster, 25);
+            cluster.awaitSameState(0, cluster.commit(0).index());
+            assertIntact(cluster.node(away));
+
+            assertThat(cluster.kill(away).deaths()).isEmpty();
+            cluster.start(away);
+            cluster.awaitSameState(0, cluster.commit(0).index());
+            assertIntact(cluster.node(away));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
+    void aBackupRestoresUnlessItIsDamaged(int version) throws IOException {
+        try (LogCluster cluster = start(directory, 1, version)) {
+            commit(cluster, 30);
+            Backups.Backup backup =
+                    cluster.node(1).raft().take(0, cluster.commit(0).index());
+            List<TransactionId> included = List.copyOf(committed);
+            commit(cluster, 70); // Replaces the snapshot before it is read.
+            committed.retainAll(included);
+            byte[] content;
+            try (InputStream in = backup.content()) {
+                content = in.readAllBytes();
+            }
+            assertThat(content).hasSize((int) backup.length());
+            cluster.kill(1);
+            Path file = Files.createDirectory(directory.resolve("backups")).resolve(BackupFile.nameOf(0));
+            Topology empty = new Topology(
+                    "n1", directory.resolve("new"), cluster.peers(), cluster.groups(), false, file.getParent());
+
+            for (byte[] damaged : List.of(
+                    Arrays.copyOf(content, content.length - 1),
+                    Arrays.copyOf(content, content.length + 1),
+                    flipped(content))) {
+                Files.write(file, damaged);
+                assertThatExceptionOfType(StartupRefusedException.class)
+                        .isThrownBy(() -> cluster.create(empty).raft().start())
+                        .withMessageContaining(file + " cannot be used");
+            }
+            Files.write(file, content);
+            Node restored = cluster.start(1, cluster.create(empty));
+
+            assertIntact(restored);
+            assertThat(restored.log(0).state().version()).isEqualTo(version);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
+    void damageToAnyFileOfTheLatestSnapshotStopsTheStartWithTheRemedy(int version) throws IOException {
+        try (LogCluster cluster = start(directory, 1, version)) {
+            commit(cluster, 50);
+            cluster.node(1).raft().take(0, cluster.commit(0).index()).content().close();
+            Snapshot snapshot = awaitSnapshot(cluster.kill(1), version > 0);
+            List<Path> files = snapshot.checkpoint() == null
+                    ? List.of(snapshot.path(), Snapshot.checksumFileOf(snapshot.path()))
+                    : snapshot.files().stream()
+                            .filter(file -> file.size() > 0)
+                            .map(file -> snapshot.path().resolve(file.name()))
+                            .toList();
+
+            for (Path file : files) {
+                byte[] content = Files.readAllBytes(file);
+                Files.write(file, Arrays.copyOf(content, content.length / 2));
+                assertRefused(cluster, file);
+                Files.write(file, flipped(content));
+                assertRefused(cluster, file);
+                Files.delete(file);
+                assertRefused(cluster, file);
+                Files.write(file, content);
+            }
+
+            // The working database and the record of the latest index are rebuilt.
+            FileSystemUtils.deleteRecursively(cluster.dataDir(1).resolve("store"));
+            Files.writeString(groupDirectory(cluster.dataDir(1)).resolve("snapshot-index"), "damaged");
+            assertIntact(cluster.start(1));
+        }
+    }
+
+    private static void assertRefused(LogCluster cluster, Path file) {
+        Node node = cluster.create(1, cluster.dataDir(1));
+        assertThatExceptionOfType(StartupRefusedException.class)
+                .as(file.toString())
+                .isThrownBy(() -> node.raft().start())
+                .withMessageContaining("The latest snapshot in")
+                .satisfies(e -> assertThat(e.action()).contains("restore a backup", "assent.cluster.join"));
+    }
+
+    private static byte[] flipped(byte[] content) {
+        byte[] copy = content.clone();
+        copy[copy.length / 3] ^= 1;
+        return copy;
+    }
+
+    private static Path groupDirectory(Path dataDir) {
+        return DataDirectory.groupsDirectoryOf(dataDir)
+                .resolve(GroupLog.idOf(0).getUuid().toString());
+    }
+}
