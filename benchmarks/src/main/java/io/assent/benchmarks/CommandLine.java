@@ -44,11 +44,14 @@ record CommandLine(Settings settings, List<String> stageNames) {
     /** The stage that compares Assent with Narayana. It starts its own coordinators. */
     static final String PEERS = "peers";
 
+    /** The stage that measures a full store. It starts its own coordinators. */
+    static final String RETENTION = "retention";
+
     /** The name of the stage that compares protocols. */
     private static final String PROTOCOLS = "protocols";
 
     /** Stages that run only when they are named. */
-    private static final List<String> ONLY_WHEN_NAMED = List.of(PROTOCOLS, GROWTH, DATABASES, PEERS);
+    private static final List<String> ONLY_WHEN_NAMED = List.of(PROTOCOLS, GROWTH, DATABASES, PEERS, RETENTION);
 
     private static final String PREFIX = "load";
 
@@ -65,6 +68,7 @@ record CommandLine(Settings settings, List<String> stageNames) {
             Map.entry("soak", "8s"),
             Map.entry("open", "2000"),
             Map.entry("finished", "50000"),
+            Map.entry("keys", "1000000"),
             Map.entry("in-doubt", "10000"));
 
     CommandLine {
@@ -98,6 +102,7 @@ record CommandLine(Settings settings, List<String> stageNames) {
         known.add(GROWTH);
         known.add(DATABASES);
         known.add(PEERS);
+        known.add(RETENTION);
         for (String stageName : stageNames) {
             if (!known.contains(stageName)) {
                 throw new IllegalArgumentException(
@@ -134,7 +139,7 @@ record CommandLine(Settings settings, List<String> stageNames) {
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        return "Invalid options:" + cause.getMessage();
+        return "Invalid options: " + cause.getMessage();
     }
 
     boolean wants(String stage) {
@@ -148,6 +153,9 @@ record CommandLine(Settings settings, List<String> stageNames) {
         }
         if (stageNames.equals(List.of(DATABASES))) {
             return Report.Marks.DATABASES;
+        }
+        if (stageNames.equals(List.of(RETENTION))) {
+            return Report.Marks.RETENTION;
         }
         if (stageNames.equals(List.of(PEERS))) {
             return Report.Marks.PEERS;

@@ -40,7 +40,8 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule COORDINATORS_ARE_MEASURED_FROM_OUTSIDE = HouseRules.arrow(
             "io.assent.benchmarks..",
-            "what is measured is the program that people run",
+            "what is measured is the program that people run; only its store is filled directly",
+            "io.assent.coordinator.store",
             "io.assent.launcher",
             "io.assent.protocol..",
             "io.assent.participant..");

@@ -5,7 +5,6 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.BestRate;
-import io.assent.benchmarks.stage.FinishedMemory;
 import io.assent.benchmarks.stage.Overload;
 import io.assent.benchmarks.stage.Settings;
 import java.io.IOException;
@@ -36,7 +35,6 @@ public final class GrowthStage {
             try (OneCoordinator coordinator = new OneCoordinator(settings, pinning, one)) {
                 coordinator.measure(growth, report);
             }
-            FinishedMemory.target(report);
             measureCluster(growth, report);
         } finally {
             // Report partial results even if a later measurement fails.

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -70,7 +71,7 @@ public final class BulkTransactions {
             long missing = count - made;
             Callers.each((missing + BATCH - 1) / BATCH, CALLERS, number -> {
                 if (System.nanoTime() - end < 0) {
-                    committed.addAll(batch((int) Math.min(BATCH, missing - number * BATCH)));
+                    committed.addAll(batch((int) Math.min(BATCH, missing - number * BATCH), false));
                 }
             });
             long before = made;
@@ -82,11 +83,22 @@ public final class BulkTransactions {
         return committed;
     }
 
-    private List<String> batch(int size) throws IOException {
+    /** Returns a workload that commits the given number of transactions per attempt, each with a new idempotency key. */
+    public Workload keyedBatches(int size) {
+        return number -> {
+            try {
+                return new Attempt(batch(size, true).size() == size ? Attempt.COMMITTED : "incomplete batch", null, 0);
+            } catch (IOException e) {
+                return new Attempt(FailureLabels.of(e), null, 0);
+            }
+        };
+    }
+
+    private List<String> batch(int size, boolean keyed) throws IOException {
         BeginRequest begin = new BeginRequest(null, null, null, null, null);
         List<BatchRequest.@Nullable Item> begins = new ArrayList<>();
         for (int i = 0; i < size; i++) {
-            begins.add(new BatchRequest.Item(null, null, begin, null, null));
+            begins.add(new BatchRequest.Item(null, keyed ? UUID.randomUUID().toString() : null, begin, null, null));
         }
         List<BatchRequest.@Nullable Item> commits = new ArrayList<>();
         for (String id : send(begins, "")) {

@@ -82,9 +82,17 @@ public final class HttpCalls implements AutoCloseable {
      * @throws IOException if no response is received
      */
     public Response post(URI uri, byte[] body) throws IOException {
-        return send(ClassicRequestBuilder.post(uri)
-                .setEntity(body, ContentType.APPLICATION_JSON)
-                .build());
+        return post(uri, body, null);
+    }
+
+    /**
+     * Posts a JSON body, with an idempotency key unless it is null.
+     *
+     * @throws IOException if no response is received
+     */
+    public Response post(URI uri, byte[] body, @Nullable String key) throws IOException {
+        ClassicRequestBuilder request = ClassicRequestBuilder.post(uri).setEntity(body, ContentType.APPLICATION_JSON);
+        return send((key == null ? request : request.addHeader("Idempotency-Key", key)).build());
     }
 
     /**

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -84,15 +85,24 @@ public final class RestTransaction implements Workload {
 
     @Override
     public Attempt attempt(long number) {
+        return attempt(number, null);
+    }
+
+    /** Returns a workload that begins each transaction with a new idempotency key. */
+    public Workload withKeys() {
+        return number -> attempt(number, UUID.randomUUID().toString());
+    }
+
+    private Attempt attempt(long number, @Nullable String key) {
         long patientUntil = System.nanoTime() + retryTimeout.toNanos();
-        Step begun = step("/v1/transactions", begin, patientUntil);
+        Step begun = step("/v1/transactions", begin, key, patientUntil);
         String location = begun.response() == null ? null : begun.response().location();
         if (location == null) {
             return new Attempt(begun.failure(), null, 0);
         }
         long since = System.nanoTime();
         byte[] commit = commits.get((int) (number % commits.size()));
-        Step committed = step(location + "/commit", commit, patientUntil);
+        Step committed = step(location + "/commit", commit, null, patientUntil);
         String id = location.substring(location.lastIndexOf('/') + 1);
         return new Attempt(committed.failure(), id, System.nanoTime() - since);
     }
@@ -100,11 +110,11 @@ public final class RestTransaction implements Workload {
     /** A response, if any, and its failure label, which is {@link Attempt#COMMITTED} on success. */
     private record Step(HttpCalls.@Nullable Response response, String failure) {}
 
-    private Step step(String path, byte[] body, long patientUntil) {
-        Step last = once(path, body);
+    private Step step(String path, byte[] body, @Nullable String key, long patientUntil) {
+        Step last = once(path, body, key);
         while (!isSettled(last) && System.nanoTime() - patientUntil < 0) {
             LockSupport.parkNanos(PAUSE_NANOS);
-            last = once(path, body);
+            last = once(path, body, key);
         }
         return last;
     }
@@ -115,10 +125,10 @@ public final class RestTransaction implements Workload {
                 && step.response().status() != 202;
     }
 
-    private Step once(String path, byte[] body) {
+    private Step once(String path, byte[] body, @Nullable String key) {
         int target = node.get();
         try {
-            HttpCalls.Response response = http.post(nodes.get(target).resolve(path), body);
+            HttpCalls.Response response = http.post(nodes.get(target).resolve(path), body, key);
             follow(target, response);
             boolean good = response.status() == 200 || response.status() == 201;
             return new Step(response, good ? Attempt.COMMITTED : FailureLabels.of(response));

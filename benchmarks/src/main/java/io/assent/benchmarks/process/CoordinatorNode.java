@@ -86,6 +86,11 @@ public final class CoordinatorNode implements AutoCloseable {
         return present;
     }
 
+    /** Returns the file that receives the output of the process. */
+    public Path log() {
+        return configured().log();
+    }
+
     public long pid() {
         return configured().pid();
     }

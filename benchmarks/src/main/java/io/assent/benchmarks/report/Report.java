@@ -19,7 +19,9 @@ public final class Report {
         /** Transfers between real databases. */
         DATABASES("databases"),
         /** The comparison with other coordinators. */
-        PEERS("peers");
+        PEERS("peers"),
+        /** A full store. */
+        RETENTION("retention");
 
         private final String name;
 

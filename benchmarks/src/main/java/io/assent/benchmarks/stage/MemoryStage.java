@@ -1,16 +1,12 @@
 package io.assent.benchmarks.stage;
 
-import io.assent.benchmarks.load.ClosedLoop;
-import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.OpenTransactions;
-import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.participant.ResponseMode;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
-import java.time.Duration;
 
-/** Measures the leader's live heap per open transaction and per finished transaction (N8). */
+/** Measures the leader's live heap per open transaction (N8). */
 public final class MemoryStage implements Stage {
 
     private static final int CALLERS = 16;
@@ -28,31 +24,11 @@ public final class MemoryStage implements Stage {
         long full = fixture.settledBytes();
         long aborted = open.abortAll(CALLERS);
 
-        ClosedLoop.run(
-                fixture.transactions(),
-                CALLERS,
-                Duration.ZERO,
-                fixture.settings().window(),
-                Probe.NONE);
-        long before = fixture.settledBytes();
-        Measured finished = ClosedLoop.run(
-                fixture.transactions(),
-                CALLERS,
-                Duration.ZERO,
-                fixture.settings().window(),
-                Probe.NONE);
-        long after = fixture.settledBytes();
-
         double perOpen = (double) (full - empty) / count;
-        double perFinished = FinishedMemory.target(report);
         report.target("N8", "memory for an open transaction", Limit.atMost(4_096, " bytes"), perOpen);
         Table table = new Table("live bytes at the leader, after a full collection", "bytes");
         table.row("all, before any of the below", (double) empty);
         table.row("for each of " + count + " open, two branches enlisted", perOpen);
-        table.row(
-                "for each of " + finished.tally().committed() + " finished (whole process, so with its noise)",
-                (double) (after - before) / finished.tally().committed());
-        table.row("for each of a million finished (replicated state alone)", perFinished);
         report.section("Memory (N8)", table, "Of the open ones, " + aborted + " were aborted afterwards.");
     }
 }

@@ -59,8 +59,10 @@ final class PeerFigures {
 
     /** Returns the median ratio of a measurement to Narayana's at the same caller count. */
     double overNarayana(Approach approach, int callers, ToDoubleFunction<Measured> figure) {
-        List<Measured> ours = of(approach, callers);
-        List<Measured> theirs = of(Approach.REST_AT, callers);
+        return ratio(of(approach, callers), of(Approach.REST_AT, callers), figure);
+    }
+
+    private static double ratio(List<Measured> ours, List<Measured> theirs, ToDoubleFunction<Measured> figure) {
         return KillStage.median(IntStream.range(0, ours.size())
                 .mapToObj(i -> figure.applyAsDouble(ours.get(i)) / figure.applyAsDouble(theirs.get(i)))
                 .toList());
@@ -116,6 +118,10 @@ final class PeerFigures {
 
     /** Records the measurements that have targets. */
     void targets(Report report) {
+        for (int callers : List.of(PeerStage.FEW, PeerStage.MANY)) {
+            overBaseline(report, Approach.SDK, Approach.BASELINE_SDK, callers);
+            overBaseline(report, Approach.REST, Approach.BASELINE_REST, callers);
+        }
         rate(report, "S1", Approach.SDK, PeerStage.FEW, 5);
         rate(report, "S1", Approach.SDK, PeerStage.MANY, 5);
         cost(report, PeerStage.FEW, 200);
@@ -129,6 +135,16 @@ final class PeerFigures {
                 Approach.REST.title() + ", one caller: p50 over Narayana's",
                 Limit.atMost(1.2, " x"),
                 overNarayana(Approach.REST, 1, PeerFigures::typical));
+    }
+
+    private void overBaseline(Report report, Approach approach, Approach baseline, int callers) {
+        if (!of(baseline, callers).isEmpty()) {
+            report.target(
+                    "baseline",
+                    approach.title() + ", " + callers + " callers: rate over the baseline's",
+                    Limit.atLeast(0.9, " x"),
+                    ratio(of(approach, callers), of(baseline, callers), Measured::rate));
+        }
     }
 
     private void rate(Report report, String number, Approach approach, int callers, double least) {

@@ -15,9 +15,12 @@ import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.CoordinatorNode;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Assent and Narayana coordinators that share the same in-process participants. */
 final class PeerFixture implements AutoCloseable {
@@ -31,15 +34,18 @@ final class PeerFixture implements AutoCloseable {
     private static final int CONNECTIONS = 512;
 
     private final CoordinatorCluster ours;
+    private final @Nullable CoordinatorCluster baseline;
     private final RestAtServer theirs;
     private final InProcessParticipants participants = new InProcessParticipants();
     private final HttpCalls http = new HttpCalls(CONNECTIONS);
-    private final Map<Approach, Workload> workloads;
+    private final Map<Approach, Workload> workloads = new EnumMap<>(Approach.class);
 
     /** The coordinator and client to measure. */
     enum Approach {
         SDK("Assent by its SDK"),
         REST("Assent by plain REST"),
+        BASELINE_SDK("Baseline by the SDK"),
+        BASELINE_REST("Baseline by plain REST"),
         REST_AT("Narayana REST-AT");
 
         private final String title;
@@ -54,18 +60,26 @@ final class PeerFixture implements AutoCloseable {
     }
 
     /** Creates a fixture for coordinators that are already running. The caller stops them. */
-    PeerFixture(CoordinatorCluster ours, RestAtServer theirs) throws IOException {
+    PeerFixture(CoordinatorCluster ours, @Nullable CoordinatorCluster baseline, RestAtServer theirs)
+            throws IOException {
+        this.baseline = baseline;
         this.ours = ours;
         this.theirs = theirs;
         List<Participant> two = Stream.of("one", "other")
                 .map(id -> new Participant(id, participants.base().resolve(id)))
                 .toList();
-        workloads = Map.of(
-                Approach.SDK, new SdkTransaction(ours.urls(), two),
-                Approach.REST,
-                        new RestTransaction(
-                                http, ours.urls(), two, RestTransaction.TransactionOptions.twoPhase(Duration.ZERO)),
-                Approach.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
+        RestTransaction.TransactionOptions options = RestTransaction.TransactionOptions.twoPhase(Duration.ZERO);
+        workloads.put(Approach.SDK, new SdkTransaction(ours.urls(), two));
+        workloads.put(Approach.REST, new RestTransaction(http, ours.urls(), two, options));
+        workloads.put(Approach.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
+        if (baseline != null) {
+            workloads.put(Approach.BASELINE_SDK, new SdkTransaction(baseline.urls(), two));
+            workloads.put(Approach.BASELINE_REST, new RestTransaction(http, baseline.urls(), two, options));
+        }
+    }
+
+    boolean has(Approach approach) {
+        return workloads.containsKey(approach);
     }
 
     /** Runs the callers for the given duration without measuring. */
@@ -93,16 +107,22 @@ final class PeerFixture implements AutoCloseable {
     private Workload workload(Approach approach) {
         Workload workload = workloads.get(approach);
         if (workload == null) {
-            throw new IllegalStateException("No workload is defined for" + approach);
+            throw new IllegalStateException("No workload is defined for " + approach);
         }
         return workload;
     }
 
     private Map<String, Double> figures(Approach approach) {
-        Duration cpu = approach == Approach.REST_AT
-                ? theirs.cpu()
-                : ours.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);
+        Duration cpu = switch (approach) {
+            case SDK, REST -> cpuOf(ours);
+            case BASELINE_SDK, BASELINE_REST -> cpuOf(Objects.requireNonNull(baseline));
+            case REST_AT -> theirs.cpu();
+        };
         return Map.of(CPU, cpu.toNanos() / 1e3, MESSAGES, (double) participants.messages());
+    }
+
+    private static Duration cpuOf(CoordinatorCluster cluster) {
+        return cluster.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.peer.RestAtServer;
+import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.PeerProgram;
@@ -9,8 +10,10 @@ import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.PeerFigures.Cell;
 import io.assent.benchmarks.stage.PeerFixture.Approach;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Compares Assent with Narayana REST-AT in alternating windows of the same run (S1 to S5). */
 public final class PeerStage {
@@ -22,17 +25,22 @@ public final class PeerStage {
 
     /** In execution order. Combinations that are compared are adjacent. */
     private static final List<Cell> CELLS = List.of(
+            new Cell(Approach.BASELINE_SDK, FEW),
             new Cell(Approach.SDK, FEW),
             new Cell(Approach.REST_AT, FEW),
             new Cell(Approach.REST, FEW),
+            new Cell(Approach.BASELINE_REST, FEW),
+            new Cell(Approach.BASELINE_SDK, MANY),
             new Cell(Approach.SDK, MANY),
             new Cell(Approach.REST_AT, MANY),
             new Cell(Approach.REST, MANY),
+            new Cell(Approach.BASELINE_REST, MANY),
             new Cell(Approach.REST, 1),
             new Cell(Approach.REST_AT, 1));
 
     /** The warm-ups after the cluster's first load, which uses the SDK and lasts twice as long as each of them. */
-    private static final List<Approach> WARM_UP = List.of(Approach.REST, Approach.REST_AT, Approach.REST_AT);
+    private static final List<Approach> WARM_UP =
+            List.of(Approach.BASELINE_REST, Approach.REST, Approach.REST_AT, Approach.REST_AT);
 
     private static final int FIRST_WINDOWS = 10;
 
@@ -55,21 +63,27 @@ public final class PeerStage {
         }
         report.progress("starting " + settings.nodes() + " coordinators, and Narayana's");
         try (CoordinatorCluster ours = CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory);
+                CoordinatorCluster baseline = startBaseline();
                 RestAtServer theirs = RestAtServer.start(program, pinning, directory);
-                PeerFixture fixture = new PeerFixture(ours, theirs)) {
+                PeerFixture fixture = new PeerFixture(ours, baseline, theirs)) {
             PeerFigures figures = new PeerFigures();
             report.progress("the first load of the cluster");
             figures.first(fixture.windows(
                     new Cell(Approach.SDK, MANY),
                     FIRST_WINDOWS,
                     settings.warmUp().multipliedBy(2)));
-            for (Approach approach : WARM_UP) {
+            if (baseline != null) {
+                fixture.warmUp(Approach.BASELINE_SDK, MANY, settings.warmUp().multipliedBy(2));
+            }
+            for (Approach approach : WARM_UP.stream().filter(fixture::has).toList()) {
                 report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + approach.title());
                 fixture.warmUp(approach, FEW, settings.warmUp());
             }
 
             for (int round = 1; round <= settings.rounds(); round++) {
-                for (Cell cell : CELLS) {
+                for (Cell cell : CELLS.stream()
+                        .filter(each -> fixture.has(each.approach()))
+                        .toList()) {
                     report.progress("round " + round + ", " + cell.approach().title() + ", callers: " + cell.callers());
                     figures.add(cell, fixture.window(cell, settings.ramp(), settings.window()));
                 }
@@ -78,6 +92,16 @@ public final class PeerStage {
                     "Beside Narayana REST-AT", explanation(theirs.journal()), figures.table(), figures.firstRates());
             figures.targets(report);
         }
+    }
+
+    private @Nullable CoordinatorCluster startBaseline() throws IOException {
+        Path jar = settings.baseline();
+        return jar == null
+                ? null
+                : CoordinatorCluster.start(
+                        new ClusterSettings(jar, settings.nodes(), settings.jvm(), settings.argument(), pinning),
+                        new Control(),
+                        Files.createDirectory(directory.resolve("baseline")));
     }
 
     private String explanation(String journal) {

@@ -16,7 +16,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param quick whether to run a smoke test with windows too short for meaningful results
  * @param jar the executable coordinator; by default the one that benchmarks/run unpacks
  * @param bankJar the executable sample bank
- * @param baseline another build of the sample bank, which the database benchmark measures in alternating windows
+ * @param baseline another build that is measured in alternating windows: of the sample bank in the database benchmark,
+ *     and of the coordinator in the comparison with peers
  * @param bankLibrary the jar that adds the benchmark endpoints to the bank
  * @param engines the database engines to measure
  * @param peers the directory in which benchmarks/run builds the other coordinators
@@ -32,6 +33,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param steady how long the load runs before and after a kill
  * @param open the number of transactions to keep open
  * @param finished the number of finished transactions before a restart
+ * @param keys the number of idempotency keys in the full store
  * @param inDoubt the number of unacknowledged committed transactions that a new leader adopts
  * @param maxInFlight the in-flight limit of an open loop
  * @param initiators the number of concurrent initiators in the soak test
@@ -68,6 +70,7 @@ public record Settings(
         @DefaultValue("6s") Duration steady,
         @DefaultValue("10000") int open,
         @DefaultValue("1000000") int finished,
+        @DefaultValue("86400000") int keys,
         @DefaultValue("100000") int inDoubt,
         @DefaultValue("6000") int maxInFlight,
         @DefaultValue("256") int initiators,
@@ -85,12 +88,12 @@ public record Settings(
         jvm = List.copyOf(jvm);
         argument = List.copyOf(argument);
         if (endpoints < 2
-                || IntStream.of(nodes, rounds, kills, open, finished, inDoubt, maxInFlight, initiators)
+                || IntStream.of(nodes, rounds, kills, open, finished, keys, inDoubt, maxInFlight, initiators)
                                 .min()
                                 .orElse(0)
                         < 1) {
             throw new IllegalArgumentException("--endpoints must be at least 2; --nodes, --rounds, --kills, --open,"
-                    + " --finished, --in-doubt, --max-in-flight and --initiators at least 1.");
+                    + " --finished, --keys, --in-doubt, --max-in-flight and --initiators at least 1.");
         }
     }
 

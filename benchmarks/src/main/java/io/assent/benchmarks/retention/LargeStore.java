@@ -1,0 +1,190 @@
+package io.assent.benchmarks.retention;
+
+import io.assent.benchmarks.load.HttpCalls;
+import io.assent.benchmarks.load.OpenLoop;
+import io.assent.benchmarks.load.Probe;
+import io.assent.benchmarks.load.RestTransaction;
+import io.assent.benchmarks.load.Workload;
+import io.assent.benchmarks.participant.Participants.Participant;
+import io.assent.benchmarks.peer.InProcessParticipants;
+import io.assent.benchmarks.process.Control;
+import io.assent.benchmarks.process.CoordinatorCluster;
+import io.assent.benchmarks.process.CoordinatorNode;
+import io.assent.benchmarks.process.Footprint;
+import io.assent.benchmarks.process.Java;
+import io.assent.benchmarks.process.Pinning;
+import io.assent.benchmarks.report.Limit;
+import io.assent.benchmarks.report.Report;
+import io.assent.benchmarks.report.Table;
+import io.assent.benchmarks.stage.Settings;
+import io.assent.protocol.api.ProblemType;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** Compares one coordinator with an empty store to the same coordinator with a full one. */
+final class LargeStore implements AutoCloseable {
+
+    private static final int RATE = 1_000;
+    private static final int SAMPLES = 1_000;
+    private static final double MB = 1e6;
+
+    private final Settings settings;
+    private final Path directory;
+    private final Control control = new Control();
+    private final HttpCalls http = new HttpCalls(512);
+    private final InProcessParticipants participants = new InProcessParticipants();
+    private final CoordinatorCluster cluster;
+    private final CoordinatorNode node;
+    private final Workload workload;
+
+    /** The measurements with one size of the store. Sizes are in megabytes. */
+    private record Figures(
+            double readySeconds, double heap, double resident, double disk, CheckpointLatency.Split commits) {}
+
+    LargeStore(Settings settings, Pinning pinning, Path directory) throws IOException {
+        this.settings = settings;
+        this.directory = directory;
+        cluster = RetentionStage.start(settings, pinning, directory, CheckpointLatency.LOGGING);
+        node = cluster.nodes().getFirst();
+        List<Participant> two = Stream.of("orders", "payments")
+                .map(id -> new Participant(id, participants.base().resolve(id)))
+                .toList();
+        workload = new RestTransaction(
+                        http, cluster.urls(), two, RestTransaction.TransactionOptions.twoPhase(Duration.ZERO))
+                .withKeys();
+    }
+
+    void measure(Report report) throws IOException {
+        report.progress("an empty store");
+        load(workload, RATE / 10, settings.ramp());
+        Figures empty = restartAndLoad(settings.window());
+
+        report.progress("filling the store with " + settings.keys() + " keys");
+        node.kill();
+        StoreFiller filler = new StoreFiller(directory.resolve(node.id()));
+        filler.fill(settings.keys(), directory.resolve("filler"));
+        report.progress("a full store");
+        Figures full = restartAndLoad(settings.window().multipliedBy(10));
+
+        String keys = Table.number(settings.keys()) + " keys";
+        CheckpointLatency.Split commits = full.commits();
+        double during = commits.checkpoints() == 0
+                ? Double.NaN
+                : commits.during().latency().p99();
+        report.target(
+                "retention",
+                "live heap with " + keys + ", over that of an empty store",
+                Limit.atMost(1.1, " x"),
+                full.heap() / empty.heap());
+        report.target(
+                "retention",
+                "commit p99 during a checkpoint, over the normal p99",
+                Limit.atMost(2, " x"),
+                during / commits.between().latency().p99());
+        report.target("retention", "from restart to ready with " + keys, Limit.atMost(15, " s"), full.readySeconds());
+        report.requireZero("retention", "stored transactions that were not found, of " + SAMPLES, countMissing(filler));
+        report.section(
+                "A full store",
+                "One coordinator with a 512 MB heap restarts after kill -9, and then commits " + RATE
+                        + " keyed transactions per second. Its live heap is measured after the warm-up and a checkpoint.",
+                table(keys, empty, full));
+    }
+
+    private static Table table(String keys, Figures empty, Figures full) {
+        Table table = new Table("", "empty store", keys);
+        table.row("from restart to ready, s", empty.readySeconds(), full.readySeconds());
+        table.row("live heap, MB", empty.heap(), full.heap());
+        table.row("resident memory, MB", empty.resident(), full.resident());
+        table.row("store, snapshots and log on disk, MB", empty.disk(), full.disk());
+        CheckpointLatency.Split commits = full.commits();
+        table.row(
+                "commit p99 between checkpoints, ms",
+                empty.commits().between().latency().p99(),
+                commits.between().latency().p99());
+        table.row(
+                "commit p99 during checkpoints, ms",
+                "",
+                commits.during().latency().p99());
+        table.row(
+                "checkpoints, and their total duration", "", commits.checkpoints() + " in " + commits.millis() + " ms");
+        table.row("commits during them", "", commits.during().committed());
+        table.row(
+                "failures",
+                empty.commits().between().failures(),
+                commits.between().failures() + " " + commits.during().failures());
+        return table;
+    }
+
+    private Figures restartAndLoad(Duration time) throws IOException {
+        if (node.isRunning()) {
+            checkpoint();
+            node.kill();
+        }
+        http.closeIdle();
+        long begin = System.nanoTime();
+        node.start();
+        node.awaitReady(control);
+        double ready = (System.nanoTime() - begin) / 1e9;
+        load(workload, RATE / 4, settings.warmUp().dividedBy(2));
+        load(workload, RATE, settings.warmUp());
+        checkpoint();
+        http.closeIdle();
+        double heap = Java.liveBytes(node.pid()) / MB;
+        load(workload, RATE, settings.ramp());
+        CheckpointLatency commits = new CheckpointLatency(workload);
+        load(commits, RATE, time);
+        Path data = directory.resolve(node.id());
+        return new Figures(
+                ready,
+                heap,
+                Footprint.residentBytes(node.pid()) / MB,
+                DiskUse.megabytes(data.resolve("raft"), data.resolve("store")),
+                commits.split(Files.readAllLines(node.log())));
+    }
+
+    private void load(Workload transactions, int rate, Duration time) {
+        new OpenLoop(transactions, rate, 256).run(Duration.ZERO, time, time, Probe.NONE);
+    }
+
+    /** Requests a backup, which takes a checkpoint, and does not download it. */
+    private void checkpoint() throws IOException {
+        HttpURLConnection connection = (HttpURLConnection)
+                node.url().resolve("/v1/cluster/groups/0/snapshot").toURL().openConnection();
+        connection.setRequestMethod("POST");
+        if (connection.getResponseCode() != 200) {
+            throw new IOException("A backup failed with status " + connection.getResponseCode());
+        }
+        connection.disconnect();
+    }
+
+    /** Looks up filled transactions by id, and repeats their keys with another request, which must be a conflict. */
+    private long countMissing(StoreFiller filler) throws IOException {
+        long missing = 0;
+        for (int number :
+                new SplittableRandom(1).ints(SAMPLES, 0, settings.keys()).toArray()) {
+            String outcome = control.get(node.url().resolve("/v1/transactions/" + filler.id(number)))
+                    .orElse("");
+            int status = http.post(
+                            node.url().resolve("/v1/transactions"),
+                            "{}".getBytes(StandardCharsets.UTF_8),
+                            StoreFiller.key(number))
+                    .status();
+            missing += outcome.contains("COMMITTED") && status == ProblemType.IDEMPOTENCY_CONFLICT.status() ? 0 : 1;
+        }
+        return missing;
+    }
+
+    @Override
+    public void close() throws IOException {
+        cluster.close();
+        participants.close();
+        http.close();
+    }
+}
