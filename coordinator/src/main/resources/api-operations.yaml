@@ -214,8 +214,20 @@ GET /v1/cluster:
   tags: [cluster]
   summary: Get the cluster status
   description: >-
-    Returns the nodes, groups, leaders, terms and replication lag as seen by this node. A node that does not respond is
-    reported as DOWN.
+    Returns the nodes, groups, leaders, terms, replication lag and cluster version as seen by this node. A node that
+    does not respond is reported as DOWN.
+
+PATCH /v1/cluster:
+  operationId: raiseClusterVersion
+  tags: [cluster]
+  summary: Raise the cluster version
+  description: >-
+    Enables the formats of a newer release after every node has been upgraded. Earlier releases then refuse the nodes'
+    data. Returns 409 if a node does not respond or does not support the version.
+  responses:
+    "202":
+      description: The version is being raised, or is already in use. GET /v1/cluster shows the progress.
+      content: {application/json: {schema: {type: object}}}
 
 GET /v1/cluster/slots:
   operationId: getSlots

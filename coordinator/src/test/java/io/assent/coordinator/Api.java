@@ -96,6 +96,14 @@ final class Api {
         return send(builder, path, headers);
     }
 
+    /** A PATCH of JSON, in which single quotes stand for double ones. */
+    Reply patch(String path, String json, String... headers) {
+        HttpRequest.Builder builder = HttpRequest.newBuilder()
+                .header("Content-Type", "application/json")
+                .method("PATCH", BodyPublishers.ofString(json.replace('\'', '"')));
+        return send(builder, path, headers);
+    }
+
     Reply send(HttpRequest.Builder builder, String path, String... headers) {
         builder.uri(URI.create(url + path)).timeout(Duration.ofSeconds(90));
         if (headers.length > 0) {

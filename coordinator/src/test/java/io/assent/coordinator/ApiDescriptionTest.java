@@ -94,6 +94,7 @@ class ApiDescriptionTest {
                         "getParticipants",
                         "getActivity",
                         "getCluster",
+                        "raiseClusterVersion",
                         "getSlots",
                         "getKeys",
                         "backUpGroup",

@@ -38,6 +38,7 @@ class RestApiReferenceTest {
     /** The routes between coordinators, which the OpenAPI document omits. */
     private static final Set<String> INTERNAL_ROUTES = Set.of(
             "POST /v1/cluster/members",
+            "POST /v1/cluster/version",
             "GET /v1/acceptor",
             "POST /v1/acceptor/relays",
             "POST /v1/acceptor/promises",

@@ -77,6 +77,7 @@ class RouteAccessTest {
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),
             Map.entry("GET /v1/activity", "OPERATOR VIEWER"),
             Map.entry("GET /v1/cluster", EVERY_CLIENT),
+            Map.entry("PATCH /v1/cluster", "OPERATOR"),
             Map.entry("GET /v1/cluster/slots", EVERY_CLIENT),
             Map.entry("GET /v1/keys", OPEN),
             Map.entry("POST /v1/cluster/groups/{group}/snapshot", "OPERATOR"),
@@ -195,6 +196,9 @@ class RouteAccessTest {
     /** On the way of Spring MVC and, where there is one, on the fast path. */
     private List<Api.Reply> send(String route, String... headers) {
         String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}|\\*\\*", "x");
+        if (route.startsWith("PATCH")) {
+            return List.of(api.patch(path, "{}", headers));
+        }
         return route.startsWith("GET")
                 // A filter that there is not: who may ask is refused all the same, or an answer would never end.
                 ? List.of(api.get(path.equals("/v1/events") ? path + "?x=y" : path, headers))

@@ -1,12 +1,17 @@
 package io.assent.coordinator.membership;
 
 import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.ProblemType;
 import io.swagger.v3.oas.annotations.Hidden;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.PatchMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
@@ -18,6 +23,7 @@ final class VersionController {
     static final String NODE_PATH = "/v1/cluster/version";
 
     private static final Logger LOG = LoggerFactory.getLogger(VersionController.class);
+    private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     private final VersionGate gate;
 
@@ -27,6 +33,30 @@ final class VersionController {
 
     /** A request for a cluster version. */
     record VersionForm(@Nullable Integer version) {}
+
+    /** Starts raising the cluster version at an operator's request. */
+    @PatchMapping("/v1/cluster")
+    ResponseEntity<?> raise(@RequestBody(required = false) @Nullable VersionForm body, HttpServletRequest request) {
+        int version = versionOf(body);
+        AUDIT.info(
+                "An operator requests a cluster version: version={} caller=\"{}\"",
+                version,
+                Caller.of(request).description());
+        Optional<String> obstacle;
+        try {
+            obstacle = gate.raise(version);
+        } catch (IOException e) {
+            throw notPersisted(e);
+        }
+        if (obstacle.isPresent()) {
+            throw RefusedRequestException.of(
+                    ProblemType.CLUSTER_CONFLICT,
+                    "The cluster version cannot be set to " + version + ": " + obstacle.get()
+                            + ". A version can only be raised, and every node must be running a release that"
+                            + " supports it.");
+        }
+        return ResponseEntity.accepted().build();
+    }
 
     /** Persists a version at another node's request, and reports this node's versions. */
     @Hidden // Used only between nodes.

@@ -1,11 +1,13 @@
 package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.state.ClusterVersion;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +25,18 @@ record ClusterMerge(List<ClusterView> all) {
                 own.handedOverVotes());
     }
 
-    /** Merges the state of a node, which is up only if it has reported so itself. */
+    /**
+     * Merges the state of a node, which is up only if it has reported so itself. A node that reports no cluster
+     * versions runs a release that has none.
+     */
     private ClusterView.Node node(ClusterView.Node seen) {
         return all.stream()
                 .flatMap(view -> view.nodes().stream())
                 .filter(node -> node.id().equals(seen.id()) && node.state().equals(LocalClusterView.UP))
                 .findFirst()
-                .map(self -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.UP, self.version()))
+                .map(self -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.UP, self.version(),
+ Objects.requireNonNullElse(self.supportedClusterVersion(), ClusterVersion.ORIGINAL),
+ Objects.requireNonNullElse(self.persistedClusterVersion(), ClusterVersion.ORIGINAL)))
                 .orElseGet(() -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.DOWN, null));
     }
 
@@ -50,7 +57,11 @@ record ClusterMerge(List<ClusterView> all) {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);
-        return new ClusterView.Group(seen.id(), incarnation, leader, term, replicas(seen, leader));
+        Integer version = views.stream()
+                .flatMap(view -> Stream.ofNullable(view.version()))
+                .max(Comparator.naturalOrder())
+                .orElse(null);
+        return new ClusterView.Group(seen.id(), incarnation, leader, term, replicas(seen, leader), version);
     }
 
     private List<ClusterView.Replica> replicas(ClusterView.Group seen, @Nullable String leader) {

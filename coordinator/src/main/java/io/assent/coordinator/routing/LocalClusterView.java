@@ -2,8 +2,10 @@ package io.assent.coordinator.routing;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.leader.StoredVersion;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,13 +26,15 @@ final class LocalClusterView {
     private final Logs logs;
     private final OwnUrl ownUrl;
     private final VoteProperties votes;
+    private final StoredVersion storedVersion;
     private final @Nullable String version;
 
-    LocalClusterView(ClusterLayout layout, Logs logs, OwnUrl ownUrl, VoteProperties votes, Environment environment) {
+    LocalClusterView(ClusterLayout layout, Logs logs, OwnUrl ownUrl, VoteProperties votes, StoredVersion storedVersion, Environment environment) {
         this.layout = layout;
         this.logs = logs;
         this.ownUrl = ownUrl;
         this.votes = votes;
+        this.storedVersion = storedVersion;
         this.version = environment.getProperty("spring.application.version");
     }
 
@@ -39,7 +43,7 @@ final class LocalClusterView {
         for (ClusterLayout.Node node : layout.nodes()) {
             nodes.add(
                     node.equals(layout.self())
-                            ? new ClusterView.Node(node.id(), ownUrl.get(), UP, version)
+                            ? new ClusterView.Node(node.id(), ownUrl.get(), UP, version, ClusterVersion.LATEST, storedVersion.get())
                             : new ClusterView.Node(node.id(), String.valueOf(node.url()), UNKNOWN, null));
         }
         return new ClusterView(
@@ -64,7 +68,8 @@ final class LocalClusterView {
                 status.leadership().term(),
                 status.replicas().stream()
                         .map(r -> new ClusterView.Replica(r.node(), r.role().name(), r.lastIndex(), r.lag()))
-                        .toList());
+                        .toList(),
+                log.get().state().version());
     }
 
     /** Returns the transaction ID prefix for the group and incarnation, which participants can compare as a string. */

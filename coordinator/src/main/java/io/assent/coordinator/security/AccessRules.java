@@ -50,6 +50,7 @@ public final class AccessRules {
             rule(GET, "/v1/participants", OPERATOR, VIEWER),
             rule(GET, "/v1/activity", OPERATOR, VIEWER),
             rule(GET, "/v1/cluster", Role.values()),
+            rule("PATCH", "/v1/cluster", OPERATOR),
             rule(GET, "/v1/cluster/slots", Role.values()),
             publicRoute("/v1/keys"),
             rule(POST, "/v1/cluster/groups/{group}/snapshot", OPERATOR),
