@@ -136,7 +136,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -247,7 +247,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -361,7 +361,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -479,7 +479,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -591,7 +591,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -703,7 +703,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -799,7 +799,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -899,7 +899,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1000,7 +1000,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1105,7 +1105,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1210,7 +1210,189 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/cluster:
+    get:
+      tags:
+      - cluster
+      summary: Get the cluster status
+      description: "Returns the nodes, groups, leaders, terms, replication lag and\
+        \ cluster version as seen by this node. A node that does not respond is reported\
+        \ as DOWN."
+      operationId: getCluster
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ClusterView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+    patch:
+      tags:
+      - cluster
+      summary: Raise the cluster version
+      description: Enables the formats of a newer release after every node has been
+        upgraded. Earlier releases then refuse the nodes' data. Returns 409 if a node
+        does not respond or does not support the version.
+      operationId: raiseClusterVersion
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/VersionForm"
+            example:
+              version: 1
+        required: false
+      responses:
+        "202":
+          description: "The version is being raised, or is already in use. GET /v1/cluster\
+            \ shows the progress."
+          content:
+            application/json:
+              schema:
+                type: object
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1322,7 +1504,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1417,7 +1599,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1504,7 +1686,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1590,7 +1772,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1678,93 +1860,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "410":
-          description: "urn:assent:problem:expired: Transaction outcome expired"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "413":
-          description: "urn:assent:problem:too-large: Request too large"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "422":
-          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
-            \ used"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "429":
-          description: "urn:assent:problem:overloaded: Server overloaded"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "503":
-          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
-            \ Node not ready"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-  /v1/cluster:
-    get:
-      tags:
-      - cluster
-      summary: Get the cluster status
-      description: "Returns the nodes, groups, leaders, terms and replication lag\
-        \ as seen by this node. A node that does not respond is reported as DOWN."
-      operationId: getCluster
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/ClusterView"
-        "400":
-          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
-            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
-            \ not allowed"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "401":
-          description: "urn:assent:problem:unauthenticated: Authentication required"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "403":
-          description: "urn:assent:problem:forbidden: Permission denied"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/ProblemView"
-        "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
-            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
-            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
-            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
-            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
-            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
-            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1848,7 +1944,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -1934,7 +2030,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
           content:
             application/problem+json:
               schema:
@@ -2316,6 +2412,12 @@ components:
           format: int64
           description: "the promised ballot that prevented acceptance, or null if\
             \ there is none"
+    VersionForm:
+      type: object
+      properties:
+        version:
+          type: integer
+          format: int32
     BreakerState:
       type: string
       enum:
@@ -2482,6 +2584,10 @@ components:
           description: the group's replicas
           items:
             $ref: "#/components/schemas/ClusterReplica"
+        version:
+          type: integer
+          format: int32
+          description: the cluster version whose formats the group uses; null if unknown
       required:
       - id
       - replicas
@@ -2501,6 +2607,16 @@ components:
         version:
           type: string
           description: the Assent version that the node runs; null if unknown
+        supportedClusterVersion:
+          type: integer
+          format: int32
+          description: the highest cluster version that the node supports; null if
+            unknown
+        persistedClusterVersion:
+          type: integer
+          format: int32
+          description: the cluster version that the node's data requires of a release;
+            null if unknown
       required:
       - id
       - state
@@ -2544,6 +2660,11 @@ components:
           $ref: "#/components/schemas/HandedOverVotes"
           description: "accept if votes handed over by clients are used, or ignore\
             \ if PREPARE is always sent"
+        version:
+          type: integer
+          format: int32
+          description: "the cluster version, which is the lowest version of any group;\
+            \ null if unknown"
       required:
       - groups
       - handedOverVotes
@@ -2834,6 +2955,7 @@ components:
       - urn:assent:problem:transaction-aborted
       - urn:assent:problem:already-committed
       - urn:assent:problem:nothing-to-resolve
+      - urn:assent:problem:cluster-conflict
       - urn:assent:problem:expired
       - urn:assent:problem:too-large
       - urn:assent:problem:idempotency-conflict
@@ -2862,6 +2984,7 @@ components:
       - TRANSACTION_ABORTED
       - ALREADY_COMMITTED
       - NOTHING_TO_RESOLVE
+      - CLUSTER_CONFLICT
       - EXPIRED
       - TOO_LARGE
       - IDEMPOTENCY_CONFLICT

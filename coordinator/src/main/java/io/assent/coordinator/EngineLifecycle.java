@@ -9,6 +9,8 @@ import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.routing.HostedGroups;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
@@ -21,9 +23,10 @@ import org.springframework.context.event.EventListener;
  * match those recorded in the logs. The shutdown order is the event loops, the acceptors, and then the logs.
  *
  * <p>A node that other nodes know to have lost its data fails to start, unless it joins as a new replica or restores
- * the groups while no other node is running.
+ * the groups. A restore is the exception to the order above: it needs grants, which arrive over HTTP, so the engine
+ * starts after the web server. Until then the node has no leader and is not ready.
  */
-final class EngineLifecycle implements SmartLifecycle {
+final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
 
     private static final int BEFORE_THE_WEB_SERVER = WebServerApplicationContext.START_STOP_LIFECYCLE_PHASE - 1_024;
 
@@ -34,6 +37,7 @@ final class EngineLifecycle implements SmartLifecycle {
     private final MarkerVersion storedVersion;
     private final VersionTask versionTask;
     private volatile boolean running;
+    private volatile boolean awaitsGrants;
 
     EngineLifecycle(
             RaftNode node,
@@ -56,12 +60,32 @@ final class EngineLifecycle implements SmartLifecycle {
             joining.leave();
         } else {
             if (node.restores()) {
-                joining.refuseBesideOthers();
+                awaitsGrants = !joining.beginRestore();
             } else if (!node.hasData()) {
                 joining.refuseWhatIsLost();
             }
             acceptors.refuseWhatIsLost();
         }
+        if (!awaitsGrants) {
+            startEngine();
+        }
+        running = true;
+    }
+
+    /** Completes a restore that waits for grants. Unlike {@link #start}, this method does not delay a shutdown. */
+    @Override
+    public void run(ApplicationArguments arguments) {
+        if (awaitsGrants) {
+            joining.awaitGrants(this::isRunning);
+            synchronized (this) {
+                if (running) {
+                    startEngine();
+                }
+            }
+        }
+    }
+
+    private void startEngine() {
         runtimes().forEach(runtime -> runtime.start(node::fail));
         node.start();
         try {
@@ -73,7 +97,6 @@ final class EngineLifecycle implements SmartLifecycle {
             throw e;
         }
         versionTask.start();
-        running = true;
     }
 
     private Stream<GroupRuntime> runtimes() {
@@ -91,7 +114,7 @@ final class EngineLifecycle implements SmartLifecycle {
     }
 
     @Override
-    public void stop() {
+    public synchronized void stop() {
         versionTask.close();
         runtimes().forEach(GroupRuntime::close);
         acceptors.close();

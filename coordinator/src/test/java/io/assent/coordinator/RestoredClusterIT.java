@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.raft.RaftNode;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
@@ -19,12 +20,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Phaser;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.web.server.context.WebServerApplicationContext;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -54,6 +60,14 @@ class RestoredClusterIT {
         nodes = new ThreeNodes(directory);
         nodes.startAll();
         PROTOCOLS.forEach(this::awaitBegin);
+        await().atMost(PATIENCE)
+                .until(() -> nodes.context(2)
+                                .getBean(RaftNode.class)
+                                .hosted()
+                                .getFirst()
+                                .state()
+                                .version()
+                        == 1);
     }
 
     @AfterEach
@@ -135,9 +149,62 @@ class RestoredClusterIT {
     }
 
     private void restore(Path backups) {
-        nodes.start(1, "--assent.cluster.restore=" + backups);
+        CompletableFuture<Void> restoring =
+                nodes.startInBackground(1, context -> {}, "--assent.cluster.restore=" + backups);
+        await().atMost(PATIENCE)
+                .untilAsserted(
+                        () -> nodes.api(1).get("/actuator/health/liveness").expect(200));
+        nodes.api(1).get("/actuator/health/readiness").expect(503);
+        assertThat(nodes.dataOf(1).resolve("raft")).doesNotExist();
+
         for (int number = 2; number <= 3; number++) {
             nodes.start(number, "--assent.cluster.join=" + nodes.api(1).url());
+            assertThat(nodes.dataOf(number).resolve("node")).content().contains("format=3", "version=1");
+        }
+        restoring.join();
+        assertThat(nodes.dataOf(1).resolve("node")).content().contains("format=3", "version=1");
+    }
+
+    /** Holds two restoring nodes until both are about to open their web servers, so that each has missed the other. */
+    private void twoConcurrentRestoresFoundNoCluster(Path backups) {
+        Phaser bothStarting = new Phaser(2);
+        List<CompletableFuture<Void>> starts = Stream.of(1, 2)
+                .map(number -> nodes.startInBackground(
+                        number,
+                        context -> context.registerBean(BeforeWebServer.class, () -> new BeforeWebServer(bothStarting)),
+                        "--assent.cluster.restore=" + backups))
+                .toList();
+
+        await().atMost(PATIENCE).until(() -> starts.stream().anyMatch(CompletableFuture::isDone));
+        assertThat(Stream.of(1, 2)
+                        .filter(number -> Files.exists(nodes.dataOf(number).resolve("raft"))))
+                .as("nodes that have founded a cluster")
+                .isEmpty();
+        assertThatThrownBy(() ->
+                        CompletableFuture.anyOf(starts.get(0), starts.get(1)).join())
+                .rootCause()
+                .hasMessageContaining("another node is running");
+        nodes.close();
+        await().atMost(PATIENCE).until(() -> starts.stream().allMatch(CompletableFuture::isDone));
+    }
+
+    private record BeforeWebServer(Phaser barrier) implements SmartLifecycle {
+        @Override
+        public void start() {
+            barrier.arriveAndAwaitAdvance();
+        }
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
+        }
+
+        @Override
+        public int getPhase() {
+            return WebServerApplicationContext.START_STOP_LIFECYCLE_PHASE - 1;
         }
     }
 
@@ -178,6 +245,7 @@ class RestoredClusterIT {
         participant.recovers("late", "COMMIT");
         participant.forgetsWhatItGot();
 
+        twoConcurrentRestoresFoundNoCluster(backups);
         restore(backups);
 
         for (int node = 1; node <= 3; node++) {

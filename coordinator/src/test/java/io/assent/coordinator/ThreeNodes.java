@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** Three real nodes, n1 to n3, in one process, each with its own directory and ports. */
 final class ThreeNodes implements AutoCloseable {
@@ -20,7 +22,7 @@ final class ThreeNodes implements AutoCloseable {
 
     private final Path directory;
     private final List<String> common;
-    private final Map<Integer, ConfigurableApplicationContext> running = new TreeMap<>();
+    private final Map<Integer, ConfigurableApplicationContext> running = new ConcurrentSkipListMap<>();
     private final List<Integer> ports = Ports.free(6);
 
     /**
@@ -46,6 +48,16 @@ final class ThreeNodes implements AutoCloseable {
      * @param own settings of this one alone
      */
     void start(int number, String... own) {
+        run(number, context -> {}, own);
+    }
+
+    /** Starts a node on another thread. It can be {@linkplain #stop stopped} once it serves requests. */
+    CompletableFuture<Void> startInBackground(
+            int number, ApplicationContextInitializer<GenericApplicationContext> initializer, String... own) {
+        return CompletableFuture.runAsync(() -> run(number, initializer, own), task -> new Thread(task).start());
+    }
+
+    private void run(int number, ApplicationContextInitializer<GenericApplicationContext> initializer, String... own) {
         List<String> settings = new ArrayList<>(common);
         settings.addAll(SLOW_ELECTIONS);
         settings.addAll(List.of(own));
@@ -58,9 +70,15 @@ final class ThreeNodes implements AutoCloseable {
             settings.add(node + "url=http://127.0.0.1:" + ports.get(i));
             settings.add(node + "raft=127.0.0.1:" + ports.get(i + 3));
         }
-        running.put(
-                number,
-                new SpringApplicationBuilder(CoordinatorApplication.class).run(settings.toArray(String[]::new)));
+        ApplicationContextInitializer<GenericApplicationContext> register = context -> running.put(number, context);
+        try {
+            new SpringApplicationBuilder(CoordinatorApplication.class)
+                    .initializers(register, initializer)
+                    .run(settings.toArray(String[]::new));
+        } catch (RuntimeException e) {
+            running.remove(number);
+            throw e;
+        }
     }
 
     void stop(int number) {

@@ -2,11 +2,13 @@ package io.assent.coordinator.membership;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.leader.StoredVersion;
 import io.assent.coordinator.membership.MembersController.MembersForm;
 import io.assent.coordinator.membership.MembersController.ReplicaForm;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.paxos.network.NodeClient;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -17,6 +19,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,6 +29,7 @@ import org.springframework.core.retry.RetryException;
 import org.springframework.core.retry.RetryPolicy;
 import org.springframework.core.retry.RetryTemplate;
 import org.springframework.stereotype.Component;
+import org.springframework.web.util.UriComponentsBuilder;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -33,6 +38,9 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>The old replica is removed from the groups before the logs start, and the new one is added once they are running.
  * Each step is idempotent, so a node that stops in between resumes at its next start.
+ *
+ * <p>A node that restores a cluster is joined in the same way. The requests of the joining nodes carry the
+ * {@linkplain RestoreGrants grants} that it waits for.
  */
 @Component
 public final class Joining {
@@ -54,23 +62,34 @@ public final class Joining {
     private final ClusterLayout layout;
     private final Logs logs;
     private final NodeClient client;
+    private final StoredVersion storedVersion;
+    private final RestoreGrants grants;
 
     /** A lenient mapper, because a node of a later version may return additional fields. */
     private final JsonMapper json = JsonMapper.shared();
 
-    Joining(ClusterLayout layout, Logs logs, NodeClient client) {
+    Joining(ClusterLayout layout, Logs logs, NodeClient client, StoredVersion storedVersion, RestoreGrants grants) {
         this.layout = layout;
         this.logs = logs;
         this.client = client;
+        this.storedVersion = storedVersion;
+        this.grants = grants;
     }
 
     /**
      * Checks that a node without data has never had any, according to the other nodes that respond within a short
      * timeout. Otherwise it could vote twice in the same term, and acknowledged entries could be lost.
      *
-     * @throws StartupRefusedException if another node knows that one of this node's replicas has had data
+     * @throws StartupRefusedException if another node knows that one of this node's replicas has had data, or this
+     *     node has granted the restore of another node
      */
     public void refuseWhatIsLost() {
+        if (grants.hasGrantedAnother()) {
+            throw new StartupRefusedException(
+                    "This node cannot create a new cluster, because it has granted the restore " + grants.granted()
+                            + ".",
+                    "Start it with assent.cluster.join, as before. " + RestoreGrants.START_OVER);
+        }
         List<CompletableFuture<Map<Integer, List<String>>>> futures =
                 otherNodeUrls().stream().map(client::holders).toList();
         for (Log log : logs.hosted()) {
@@ -87,12 +106,49 @@ public final class Joining {
     }
 
     /**
-     * Checks, with a short timeout, that no other node is running before this node restores the groups from backups. A
-     * restore next to a live cluster would create a second cluster with older state.
+     * Begins this node's attempt to restore the groups from backups.
      *
-     * @throws StartupRefusedException if another node reports that it hosts groups
+     * @return whether the restore may proceed at once; otherwise {@link #awaitGrants} must precede it
+     * @throws StartupRefusedException if another node is running, or this node has granted another restore
      */
-    public void refuseBesideOthers() {
+    public boolean beginRestore() {
+        refuseBesideOthers();
+        grants.beginAttempt();
+        return grants.missing() == 0;
+    }
+
+    /**
+     * Waits until a majority has granted this node's restore, or until {@code running} returns false.
+     *
+     * @throws StartupRefusedException if another node is running, or the grants do not arrive within the timeout
+     */
+    public void awaitGrants(BooleanSupplier running) {
+        LOG.info(
+                "Waiting for a majority of the nodes to grant the restore. Start the other nodes with"
+                        + " assent.cluster.join={}: attempt={} missingGrants={}",
+                layout.self().url(),
+                grants.ownAttempt(),
+                grants.missing());
+        long deadline = System.nanoTime() + STEP_TIMEOUT.toNanos();
+        while (running.getAsBoolean()) {
+            boolean granted = grants.missing() == 0;
+            refuseBesideOthers();
+            if (granted) {
+                return;
+            }
+            if (System.nanoTime() - deadline > 0) {
+                throw new StartupRefusedException(
+                        "No majority of the nodes has granted the restore within " + STEP_TIMEOUT.toMinutes()
+                                + " minutes.",
+                        "Restart this node, and start the other nodes with empty data directories and"
+                                + " assent.cluster.join=" + layout.self().url() + ". They must run this release.");
+            }
+            LockSupport.parkNanos(RETRY_DELAY.toNanos());
+        }
+    }
+
+    /** Lets any running node veto a restore, which would create a second cluster with older state next to it. */
+    private void refuseBesideOthers() {
         Map<String, CompletableFuture<Map<Integer, List<String>>>> futures = new TreeMap<>();
         otherNodeUrls().forEach(url -> futures.put(url, client.holders(url)));
         futures.forEach((url, response) -> {
@@ -117,12 +173,13 @@ public final class Joining {
     }
 
     /**
-     * Adds this node's replica to the given groups.
+     * Adds this node's replica to the given groups, which completes its startup as a member. The logs must be running.
      *
      * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void enter(Collection<Log> outside) {
         outside.forEach(log -> changeMembership(log, log.replica()));
+        grants.finish();
     }
 
     private void changeMembership(Log log, @Nullable String replica) {
@@ -131,6 +188,7 @@ public final class Joining {
                 .maxRetries(Long.MAX_VALUE)
                 .timeout(STEP_TIMEOUT)
                 .delay(RETRY_DELAY)
+                .excludes(StartupRefusedException.class)
                 .build());
         try {
             MembersForm result = retryTemplate.execute(request::send);
@@ -139,6 +197,9 @@ public final class Joining {
                     request.group,
                     result == null ? List.of() : result.members());
         } catch (RetryException e) {
+            if (e.getCause() instanceof StartupRefusedException refusal) {
+                throw refusal;
+            }
             throw new StartupRefusedException(
                     "This node could not " + (replica == null ? "remove its previous replica from" : "join") + " group "
                             + request.group + ": " + request.blocker + ".",
@@ -150,12 +211,14 @@ public final class Joining {
     /** A membership change request. Each attempt is sent to the next of the other nodes. */
     private final class MembersRequest {
         private final int group;
+        private final boolean leaving;
         private final byte[] body;
         private Iterator<String> urls = List.<String>of().iterator();
         private String blocker = "no request has been sent";
 
         MembersRequest(int group, @Nullable String replica) {
             this.group = group;
+            this.leaving = replica == null;
             this.body =
                     json.writeValueAsBytes(new ReplicaForm(group, layout.self().id(), replica));
         }
@@ -166,8 +229,10 @@ public final class Joining {
             }
             String url = urls.next();
             try {
-                MembersForm response = json.readValue(
-                        client.post(url, MembersController.PATH, body).join(), MembersForm.class);
+                MembersForm response = post(url);
+                if (persistPrecondition(response)) {
+                    response = post(url);
+                }
                 if (response.obstacle() == null) {
                     return response;
                 }
@@ -177,6 +242,54 @@ public final class Joining {
                         + Optional.ofNullable(e.getCause()).orElse(e));
             }
             throw new IOException(blocker);
+        }
+
+        /** Sends the request. What this node has persisted goes into the query, which earlier releases ignore. */
+        private MembersForm post(String url) {
+            String target = UriComponentsBuilder.fromPath(MembersController.PATH)
+                    .queryParam("version", storedVersion.get())
+                    .queryParamIfPresent("grant", Optional.ofNullable(grants.granted()))
+                    .encode()
+                    .toUriString();
+            return json.readValue(client.post(url, target, body).join(), MembersForm.class);
+        }
+
+        /** Persists the cluster version or the grant that the response asks for, and returns whether it did. */
+        private boolean persistPrecondition(MembersForm response) throws IOException {
+            Integer version = response.version();
+            if (version != null) {
+                persistVersion(version);
+                return true;
+            }
+            String attempt = response.restore();
+            // A node that is past leaving may have data.
+            if (attempt == null || !leaving || attempt.equals(grants.granted())) {
+                return false;
+            }
+            if (!grants.grant(attempt)) {
+                recordBlocker("this node cannot grant the restore " + attempt + ", because it has granted "
+                        + grants.granted());
+                throw new IOException(blocker);
+            }
+            LOG.info("Granted a restore: attempt={}", attempt);
+            return true;
+        }
+
+        private void persistVersion(int version) {
+            if (version > ClusterVersion.LATEST) {
+                throw new StartupRefusedException(
+                        "The cluster has version " + version + ", but this release supports only versions up to "
+                                + ClusterVersion.LATEST + ".",
+                        "Run the same release as the other nodes.");
+            }
+            try {
+                storedVersion.raiseTo(version);
+            } catch (IOException e) {
+                throw new StartupRefusedException(
+                        "This node could not persist the cluster version: " + e + ".",
+                        "Check the data directory, and restart this node to resume joining.",
+                        e);
+            }
         }
 
         private void recordBlocker(String current) {

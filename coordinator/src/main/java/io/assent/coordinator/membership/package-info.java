@@ -1,3 +1,6 @@
-/** Operations on whole groups (rejoining, leadership transfer and backup), and the endpoint for signing keys. */
+/**
+ * Operations on whole groups (rejoining, leadership transfer, backup and restore), the cluster version, and the
+ * endpoint for signing keys.
+ */
 @org.jspecify.annotations.NullMarked
 package io.assent.coordinator.membership;

@@ -34,9 +34,13 @@ record ClusterMerge(List<ClusterView> all) {
                 .flatMap(view -> view.nodes().stream())
                 .filter(node -> node.id().equals(seen.id()) && node.state().equals(LocalClusterView.UP))
                 .findFirst()
-                .map(self -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.UP, self.version(),
- Objects.requireNonNullElse(self.supportedClusterVersion(), ClusterVersion.ORIGINAL),
- Objects.requireNonNullElse(self.persistedClusterVersion(), ClusterVersion.ORIGINAL)))
+                .map(self -> new ClusterView.Node(
+                        seen.id(),
+                        seen.url(),
+                        LocalClusterView.UP,
+                        self.version(),
+                        Objects.requireNonNullElse(self.supportedClusterVersion(), ClusterVersion.ORIGINAL),
+                        Objects.requireNonNullElse(self.persistedClusterVersion(), ClusterVersion.ORIGINAL)))
                 .orElseGet(() -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.DOWN, null));
     }
 

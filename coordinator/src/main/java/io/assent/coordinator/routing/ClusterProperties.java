@@ -23,8 +23,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param join Base URL of another node, through which a node that has lost its data rejoins as a new replica. Ignored
  *     if this node has data.
  * @param restore Directory that contains a backup of each group, for restoring a cluster that has lost all its data.
- *     Set it on one node, which recreates the groups, and let the other nodes join that node. Ignored if this node has
- *     data. Remove the property once the node is running.
+ *     Set it on one node, and start the other nodes with assent.cluster.join. The node recreates the groups once a
+ *     majority of the nodes has granted the restore. Ignored if this node has data. Remove the property once the node
+ *     is running.
  * @param groups Number of Raft groups, from 1 to 1,024. Cannot be changed after the first start.
  * @param replicas Number of nodes that host a replica of each group. If the cluster has fewer nodes, every node hosts
  *     one.

@@ -29,7 +29,13 @@ final class LocalClusterView {
     private final StoredVersion storedVersion;
     private final @Nullable String version;
 
-    LocalClusterView(ClusterLayout layout, Logs logs, OwnUrl ownUrl, VoteProperties votes, StoredVersion storedVersion, Environment environment) {
+    LocalClusterView(
+            ClusterLayout layout,
+            Logs logs,
+            OwnUrl ownUrl,
+            VoteProperties votes,
+            StoredVersion storedVersion,
+            Environment environment) {
         this.layout = layout;
         this.logs = logs;
         this.ownUrl = ownUrl;
@@ -43,7 +49,8 @@ final class LocalClusterView {
         for (ClusterLayout.Node node : layout.nodes()) {
             nodes.add(
                     node.equals(layout.self())
-                            ? new ClusterView.Node(node.id(), ownUrl.get(), UP, version, ClusterVersion.LATEST, storedVersion.get())
+                            ? new ClusterView.Node(
+                                    node.id(), ownUrl.get(), UP, version, ClusterVersion.LATEST, storedVersion.get())
                             : new ClusterView.Node(node.id(), String.valueOf(node.url()), UNKNOWN, null));
         }
         return new ClusterView(

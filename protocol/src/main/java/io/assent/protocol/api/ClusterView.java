@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
  *     always sent
  * @param version the cluster version, which is the lowest version of any group; null if unknown
  */
-public record ClusterView(List<Node> nodes, List<Group> groups, String handedOverVotes, @Nullable Integer version) {
+public record ClusterView(
+        List<Node> nodes,
+        List<Group> groups,
+        String handedOverVotes,
+        @Nullable Integer version) {
 
     /** Creates a view whose cluster version is derived from the groups. */
     public ClusterView(List<Node> nodes, List<Group> groups, String handedOverVotes) {
@@ -22,7 +26,9 @@ public record ClusterView(List<Node> nodes, List<Group> groups, String handedOve
     }
 
     private static @Nullable Integer lowestVersion(List<Group> groups) {
-        List<Integer> known = groups.stream().flatMap(group -> Stream.ofNullable(group.version())).toList();
+        List<Integer> known = groups.stream()
+                .flatMap(group -> Stream.ofNullable(group.version()))
+                .toList();
         return known.isEmpty() || known.size() < groups.size() ? null : Collections.min(known);
     }
 
@@ -37,7 +43,12 @@ public record ClusterView(List<Node> nodes, List<Group> groups, String handedOve
      * @param persistedClusterVersion the cluster version that the node's data requires of a release; null if unknown
      */
     public record Node(
-            String id, String url, String state, @Nullable String version, @Nullable Integer supportedClusterVersion, @Nullable Integer persistedClusterVersion) {
+            String id,
+            String url,
+            String state,
+            @Nullable String version,
+            @Nullable Integer supportedClusterVersion,
+            @Nullable Integer persistedClusterVersion) {
 
         /** Creates a node whose cluster versions are unknown. */
         public Node(String id, String url, String state, @Nullable String version) {
@@ -56,7 +67,12 @@ public record ClusterView(List<Node> nodes, List<Group> groups, String handedOve
      * @param version the cluster version whose formats the group uses; null if unknown
      */
     public record Group(
-            int id, @Nullable String incarnation, @Nullable String leader, long term, List<Replica> replicas, @Nullable Integer version) {
+            int id,
+            @Nullable String incarnation,
+            @Nullable String leader,
+            long term,
+            List<Replica> replicas,
+            @Nullable Integer version) {
 
         /** Creates a group whose cluster version is unknown. */
         public Group(int id, @Nullable String incarnation, @Nullable String leader, long term, List<Replica> replicas) {
