@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import io.assent.coordinator.delivery.HorizonSource;
 import io.assent.coordinator.leader.Archive;
+import io.assent.coordinator.leader.Capacity;
 import io.assent.coordinator.leader.Delivery;
 import io.assent.coordinator.leader.GroupRuntime;
 import io.assent.coordinator.leader.LiveEvents;
@@ -54,11 +55,13 @@ class EngineConfiguration {
     private final ClusterLayout layout;
     private final RuntimeProperties properties;
     private final LiveEvents live;
+    private final Capacity capacity;
 
-    EngineConfiguration(ClusterLayout layout, RuntimeProperties properties, LiveEvents live) {
+    EngineConfiguration(ClusterLayout layout, RuntimeProperties properties, LiveEvents live, Capacity capacity) {
         this.layout = layout;
         this.properties = properties;
         this.live = live;
+        this.capacity = capacity;
     }
 
     @Bean
@@ -125,7 +128,15 @@ class EngineConfiguration {
             Duration heartbeat = alone ? Duration.ZERO : properties.heartbeat(); // Keeps followers fresh.
             List<SlotRange> slots = List.of(layout.slotsOf(number));
             RuntimeSettings settings = new RuntimeSettings(
-                    properties.limits(), properties.intent(), slots, heartbeat, clock, observer, archive, live);
+                    properties.limits(),
+                    properties.intent(),
+                    slots,
+                    heartbeat,
+                    clock,
+                    observer,
+                    archive,
+                    live,
+                    capacity);
             Acceptors ofGroup = acceptors.of(number);
             groups.add(new GroupRuntime(number, log, delivery, leader -> new PaxosCommit(leader, ofGroup), settings));
         }

@@ -103,7 +103,6 @@ class ArchitectureTest {
             "io.assent.protocol.paxoscommit",
             PAXOS,
             "io.assent.coordinator.paxos.storage",
-            "io.assent.coordinator.delivery",
             LEADER,
             ROUTING,
             SECURITY,
@@ -177,6 +176,16 @@ class ArchitectureTest {
             STATE,
             LEADER,
             "io.assent.protocol.coordinator");
+
+    @ArchTest
+    static final ArchRule CAPACITY_SERVES_THE_LEADER = HouseRules.arrow(
+            "io.assent.coordinator.capacity..",
+            "it measures the heap and the disks, and the leader reads the result through a port",
+            STATE,
+            LEADER,
+            ROUTING,
+            "io.assent.coordinator.raft",
+            "io.assent.coordinator.paxos.network");
 
     @ArchTest
     static final ArchRule SECURITY_JUDGES_ALONE = HouseRules.arrow(

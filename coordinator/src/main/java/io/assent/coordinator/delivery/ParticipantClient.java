@@ -4,6 +4,7 @@ import io.assent.coordinator.delivery.DeliveryResult.Result;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.message.Message;
+import io.assent.transport.BoundedBody;
 import io.assent.transport.RemoteText;
 import io.assent.transport.Tls;
 import java.io.IOException;

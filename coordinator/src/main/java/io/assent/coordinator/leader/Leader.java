@@ -142,6 +142,9 @@ final class Leader {
         if (now >= retention.nextCheckAt()) {
             List.copyOf(table.entries()).forEach(this::refreshStatus);
         }
+        if (context.settings().capacity().isHeapShort()) {
+            table.clearRecent();
+        }
         protocols.runDueTasks(now);
         retention.pollRecord(now, state(), table, protocols).ifPresent(pipeline::add);
         registration.pollRecord(now, state(), context.log()).ifPresent(pipeline::add);
@@ -319,11 +322,6 @@ final class Leader {
             request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
             return;
         }
-        RuntimeLimits limits = context.settings().limits();
-        if (table.size() >= limits.openTransactions() || pipeline.pendingCount() >= limits.pendingRecords()) {
-            request.response().complete(LeaderAnswer.Plain.OVERLOADED);
-            return;
-        }
         String key = begin.key();
         GroupState.KeyedBegin earlier = key == null ? null : state().begunUnder(key);
         if (earlier != null) {
@@ -336,6 +334,9 @@ final class Leader {
                             sameDigest && recovering
                                     ? LeaderAnswer.Plain.LEADER_CHANGED
                                     : stateResponses.forDuplicateBegin(earlier.transaction(), sameDigest));
+            return;
+        }
+        if (rejectIfOverloaded(request)) {
             return;
         }
         CommitProtocol protocol = protocols.of(begin.protocol());
@@ -365,6 +366,19 @@ final class Leader {
         if (key == null) {
             request.response().complete(new LeaderAnswer.Shown(entry.toView(), true));
         }
+    }
+
+    /** Rejects a request for a new transaction if a limit is reached or a resource is short, and then returns true. */
+    private boolean rejectIfOverloaded(Request.Begin request) {
+        RuntimeLimits limits = context.settings().limits();
+        LeaderAnswer rejection =
+                table.size() >= limits.openTransactions() || pipeline.pendingCount() >= limits.pendingRecords()
+                        ? LeaderAnswer.Plain.OVERLOADED
+                        : context.settings().capacity().admit(context.group()).orElse(null);
+        if (rejection != null) {
+            request.response().complete(rejection);
+        }
+        return rejection != null;
     }
 
     private void handle(Request.OfTransaction request) {

@@ -25,6 +25,14 @@ public sealed interface LeaderAnswer {
     /** The idempotency key was already used by a begin request with a different body. */
     record KeyTaken(TransactionId by) implements LeaderAnswer {}
 
+    /**
+     * A begin request was rejected because a resource is short.
+     *
+     * @param resource the name of the resource, such as "disk space"
+     * @param cause a clause that says where the resource is short
+     */
+    record Shortage(String resource, String cause) implements LeaderAnswer {}
+
     /** A completed read barrier: everything acknowledged before the request has been applied locally. */
     record Barrier(long index, long term) implements LeaderAnswer {}
 

@@ -150,7 +150,8 @@ public interface Log {
      *
      * @param caughtUp whether, at least once since startup, this replica has known a leader and applied everything that
      *     leader had committed
-     * @param accepting whether this replica accepts batches as leader; false while its disk is nearly full
+     * @param accepting whether this replica can take new transactions; false while its disk space is low, although it
+     *     still appends batches then
      * @param replicas all replicas of the group, including this one
      */
     record Status(Leadership leadership, boolean caughtUp, boolean accepting, List<Replica> replicas) {

@@ -9,16 +9,13 @@ import java.util.Optional;
 /** Periodically checks whether a group's retention horizon can advance, and creates the record that advances it. */
 final class RetentionCheck {
 
-    private static final long CHECKS_PER_RETENTION_PERIOD = 1_440;
-    private static final long MIN_INTERVAL_MILLIS = 1_000;
-
     private final long retentionMillis;
     private final long intervalMillis;
     private long nextCheckAt;
 
     RetentionCheck(RuntimeLimits limits, long now) {
         retentionMillis = limits.retention().toMillis();
-        intervalMillis = Math.max(MIN_INTERVAL_MILLIS, retentionMillis / CHECKS_PER_RETENTION_PERIOD);
+        intervalMillis = limits.retentionCheckInterval().toMillis();
         nextCheckAt = now + intervalMillis;
     }
 

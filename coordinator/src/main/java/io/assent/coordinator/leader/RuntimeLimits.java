@@ -25,6 +25,9 @@ public record RuntimeLimits(
         Duration retention,
         Duration drainTimeout) {
 
+    private static final long CHECKS_PER_RETENTION_PERIOD = 1_440;
+    private static final long MIN_CHECK_MILLIS = 1_000;
+
     /** Creates limits under which a leader passes its transactions on without waiting for them. */
     // Justification for ParameterNumber: it mirrors the components of the record.
     RuntimeLimits(
@@ -44,5 +47,10 @@ public record RuntimeLimits(
                 recentCommitted,
                 retention,
                 Duration.ZERO);
+    }
+
+    /** Returns the interval at which a leader tries to advance the retention horizon. */
+    public Duration retentionCheckInterval() {
+        return Duration.ofMillis(Math.max(MIN_CHECK_MILLIS, retention.toMillis() / CHECKS_PER_RETENTION_PERIOD));
     }
 }

@@ -20,8 +20,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param pendingRecords Maximum number of records per group that are waiting to be appended. At this limit, begin and
  *     enlist requests are rejected.
  * @param requests Capacity of each group's request queue.
- * @param recentAborted Number of aborted transactions per group whose reason and branches are kept in memory.
- * @param recentCommitted Number of committed transactions per group whose details are kept in memory.
+ * @param recentAborted Number of aborted transactions per group whose reason and branches are kept in memory. Fewer
+ *     are kept if they would take more than an eighth of the heap.
+ * @param recentCommitted Number of committed transactions per group whose details are kept in memory. Fewer are kept
+ *     if they would take more than an eighth of the heap.
  * @param drainTimeout Maximum time for which a leader holds new transactions and waits for its open ones before it stops
  *     or transfers leadership. Must be between 0 and 5m.
  */

@@ -16,6 +16,7 @@ import java.util.List;
  * @param observer receives events for metrics
  * @param archive stores finished transactions
  * @param live receives events for live streaming
+ * @param capacity reports shortages of heap and disk space
  */
 public record RuntimeSettings(
         RuntimeLimits limits,
@@ -25,4 +26,5 @@ public record RuntimeSettings(
         SteadyClock clock,
         Observer observer,
         Archive archive,
-        LiveEvents live) {}
+        LiveEvents live,
+        Capacity capacity) {}

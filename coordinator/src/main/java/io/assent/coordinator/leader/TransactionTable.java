@@ -1,5 +1,6 @@
 package io.assent.coordinator.leader;
 
+import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorRole;
@@ -71,6 +72,10 @@ final class TransactionTable implements LeaderTable {
 
         void setRole(CoordinatorRole next) {
             role = next;
+        }
+
+        Transaction.Description description() {
+            return description;
         }
 
         Transaction toView() {
@@ -228,6 +233,12 @@ final class TransactionTable implements LeaderTable {
         return heuristic ? getOrRecent(record.transaction()) : get(record.transaction());
     }
 
+    /** Discards the details of finished transactions. Their outcomes remain readable. */
+    void clearRecent() {
+        recentAborted.clear();
+        recentCommitted.clear();
+    }
+
     /** Streams the transactions that recently left the table, newest first within each outcome. */
     Stream<Entry> recent() {
         return Stream.concat(recentAborted.newestFirst(), recentCommitted.newestFirst());
@@ -282,6 +293,12 @@ final class TransactionTable implements LeaderTable {
         }
         scheduleTimer(entry, 0);
         entries.remove(entry.role().id());
+        // The backlog of an endpoint that stays down is never taken, and would collect every aborted transaction.
+        for (Member member : entry.role().members()) {
+            backlogByEndpoint.computeIfPresent(
+                    member.endpoint(),
+                    (endpoint, ids) -> ids.remove(entry.role().id()) && ids.isEmpty() ? null : ids);
+        }
     }
 
     /** Sets a transaction's timer, replacing any previous one. A time of 0 cancels the timer. */

@@ -43,7 +43,7 @@ class HealthConfiguration {
         return CompositeHealthContributor.fromMap(byNumber);
     }
 
-    /** Reports a group as UP if this node knows its leader and accepts writes, which requires free disk space. */
+    /** Reports a group as UP if this node knows its leader and has the disk space for new transactions. */
     private static Health of(Log log) {
         Log.Status status = log.status();
         Log.Leadership leadership = status.leadership();

@@ -19,11 +19,19 @@ final class DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
     private static final int BLOCK_BYTES = 64 * 1024;
 
+    /** The most space that a compaction of the store needs. It never needs more than the size of the store. */
+    private static final long MAX_COMPACTION_BYTES = 512L * 1024 * 1024;
+
+    /** The number of consecutive checks that must find enough space before the level leaves LOW. */
+    private static final int RECOVERY_CHECKS = 5;
+
     private final Path directory;
     private final Path ballast;
     private final long lowBytes;
     private final long ballastBytes;
-    private boolean low;
+    private volatile long reserveBytes;
+    private volatile boolean low;
+    private int recoveredChecks;
 
     /** The level of free space. */
     enum Level {
@@ -37,17 +45,32 @@ final class DiskSpace {
         this.ballast = directory.resolve("ballast");
         this.lowBytes = limits.low().toBytes();
         this.ballastBytes = limits.ballast().toBytes();
+        this.reserveBytes = lowBytes;
+    }
+
+    /** Returns the free space below which the level is LOW, as of the last check. */
+    long reserveBytes() {
+        return reserveBytes;
+    }
+
+    /** Returns whether the last check found too little space for new transactions. */
+    boolean isLow() {
+        return low;
     }
 
     /**
      * Checks the free space, and creates the ballast file if it is missing and there is room for it.
      *
+     * @param storeBytes the size of the stores of all groups
      * @throws IOException if the free space cannot be determined
      */
-    synchronized Level check() throws IOException {
+    synchronized Level check(long storeBytes) throws IOException {
         long free = freeBytes();
-        // Leaving LOW requires a 10% margin. Otherwise a temporary file could toggle the level at every check.
-        low = free < lowBytes || (low && free < lowBytes + lowBytes / 10);
+        long reserve = lowBytes + Math.min(storeBytes, MAX_COMPACTION_BYTES);
+        reserveBytes = reserve;
+        // Leaving LOW requires a lasting 10% margin. Otherwise a temporary file could toggle the level at every check.
+        recoveredChecks = low && free >= reserve + reserve / 10 ? recoveredChecks + 1 : 0;
+        low = free < reserve || (low && recoveredChecks < RECOVERY_CHECKS);
         if (free < fullThresholdBytes()) {
             return Level.FULL;
         }

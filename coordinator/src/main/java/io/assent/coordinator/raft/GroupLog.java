@@ -242,7 +242,8 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public Status status() {
-        return new Status(leadership(), caughtUp, accepting, Replicas.of(group, self.toString(), division));
+        return new Status(
+                leadership(), caughtUp, accepting && node.hasDiskRoom(), Replicas.of(group, self.toString(), division));
     }
 
     private long lag() {

@@ -342,6 +342,11 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         return writer().backUp(index);
     }
 
+    /** Starts a checkpoint in the background, which frees log segments and expired facts. */
+    void requestCheckpoint() {
+        writer().requestCheckpoint();
+    }
+
     /** Returns the size of the store on disk in bytes, or 0 if it is not open. */
     long storeSize() {
         SnapshotWriter current = writer;

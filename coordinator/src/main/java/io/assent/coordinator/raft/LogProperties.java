@@ -164,8 +164,8 @@ public record LogProperties(
     /**
      * Handling of low disk space.
      *
-     * @param low Free disk space below which the node rejects writes and transfers the leadership of its groups to
-     *     other nodes.
+     * @param low Free disk space below which the node rejects new transactions and transfers the leadership of its
+     *     groups to nodes that have room. The node adds the size of its store, up to 512MB, as room for compaction.
      * @param ballast Size of a file that reserves disk space. When the disk is full, the node deletes the file so that
      *     it can still persist its Raft vote, and then shuts down. Set to 0 to disable.
      * @param checkInterval Interval at which the free disk space is checked.

@@ -6,6 +6,7 @@ import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.node.ProcessEnd;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.transport.Tls;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -30,7 +31,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
     private static final long CHECK_INTERVAL_MILLIS = 100;
-    private static final long TRANSFER_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long CLEANUP_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Topology topology;
     private final LogProperties properties;
@@ -48,10 +49,10 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable DataDirectory directory;
     private volatile @Nullable RaftServer server;
-    /**
-     * The {@link System#nanoTime} of the last attempt to transfer leadership, or 0. Used only by {@link #checkNode}.
-     */
-    private long transferredAt;
+
+    // The reaction to low disk space, with times from System.nanoTime. Used only by checkNode.
+    private boolean wasLow;
+    private long nextCleanupAt;
 
     /**
      * Creates a node without starting it.
@@ -71,6 +72,10 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         this.localReplica = LocalReplica.of(topology, properties.marker());
         this.membership = new Membership(topology, properties);
         this.space = new DiskSpace(topology.dataDir(), properties.space());
+        Gauge.builder("assent.disk.reserve", space, DiskSpace::reserveBytes)
+                .description("Free disk space below which new transactions are rejected")
+                .baseUnit("bytes")
+                .register(meters);
         LogEntry.Origin origin = new LogEntry.Origin(localReplica.id(), new SecureRandom().nextLong());
         this.groups = topology.hosted()
                 .sorted(Comparator.comparingInt(Topology.Group::number))
@@ -142,7 +147,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     private void checkSpace() {
         DiskSpace.Level level;
         try {
-            level = space.check();
+            level = space.check(0);
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "Failed to determine the free space of " + topology.dataDir() + ".", "Check the volume.", e);
@@ -153,7 +158,6 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                     "Free disk space until at least " + properties.space().low().toBytes()
                             + " bytes are available. Do not delete anything in the data directory.");
         }
-        groups.forEach(group -> group.setAccepting(level == DiskSpace.Level.AMPLE));
     }
 
     private void schedule(Runnable task, Duration interval) {
@@ -189,7 +193,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             }
         }
         try {
-            handleDiskSpace(space.check());
+            handleDiskSpace(space.check(groups.stream()
+                    .mapToLong(group -> group.machine().storeSize())
+                    .sum()));
         } catch (IOException e) {
             LOG.error("Failed to determine the free space of {}", topology.dataDir(), e);
         }
@@ -199,24 +205,32 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         if (failed.get()) {
             return;
         }
-        boolean enoughSpace = level == DiskSpace.Level.AMPLE;
-        groups.stream()
-                .filter(group -> group.status().accepting() != enoughSpace)
-                .forEach(group -> {
-                    LOG.warn(
-                            enoughSpace
-                                    ? "Disk space has recovered, accepting writes: group={} directory={}"
-                                    : "Disk space is low, rejecting writes: group={} directory={}",
-                            group.group().number(),
-                            topology.dataDir());
-                    group.setAccepting(enoughSpace);
-                });
         if (level == DiskSpace.Level.FULL) {
             fail("The disk of " + topology.dataDir() + " is full.", null);
-        } else if (!enoughSpace && (transferredAt == 0 || System.nanoTime() - transferredAt > TRANSFER_PAUSE_NANOS)) {
-            transferredAt = System.nanoTime();
-            var unused = transferAll();
+            return;
         }
+        boolean low = level == DiskSpace.Level.LOW;
+        long now = System.nanoTime();
+        if (low != wasLow) {
+            wasLow = low;
+            nextCleanupAt = now;
+            LOG.warn(
+                    low
+                            ? "Disk space is low, rejecting new transactions: directory={} reserve={}"
+                            : "Disk space has recovered, accepting new transactions: directory={} reserve={}",
+                    topology.dataDir(),
+                    space.reserveBytes());
+        }
+        if (low && now - nextCleanupAt >= 0) {
+            nextCleanupAt = now + CLEANUP_PAUSE_NANOS;
+            // Only a checkpoint frees log segments and expired data, and a log without new transactions triggers none.
+            groups.forEach(group -> group.machine().requestCheckpoint());
+        }
+    }
+
+    /** Returns whether this node has the disk space for new transactions. Its logs accept batches either way. */
+    public boolean hasDiskRoom() {
+        return !space.isLow();
     }
 
     @Override

@@ -157,6 +157,11 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
+    /** Starts a snapshot ahead of its time, except at cluster version 0, where it would rewrite all facts. */
+    void requestCheckpoint() {
+        thread.execute(() -> runInBackground(false));
+    }
+
     /** Takes a snapshot on the calling thread, unless the latest one includes every applied entry. */
     void takeNow() throws IOException {
         run(true);

@@ -84,6 +84,7 @@ final class TransactionResponses {
             case LeaderAnswer.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
             case LeaderAnswer.Refused(var refusal, var transaction) ->
                 Optional.of(problem(problemOf(refusal, transaction).about(transaction.id()), group, path));
+            case LeaderAnswer.Shortage shortage -> Optional.of(problem(problemOf(shortage), group, path));
             case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
         };
     }
@@ -126,6 +127,15 @@ final class TransactionResponses {
             case EXPIRED -> expired(id);
             case NEVER_ISSUED -> Problem.neverIssued();
         };
+    }
+
+    private static Problem problemOf(LeaderAnswer.Shortage shortage) {
+        return Problem.of(
+                ProblemType.OVERLOADED,
+                "The coordinator is short of " + shortage.resource() + ": " + shortage.cause()
+                        + ". No transaction was started, and open transactions can still commit or abort. Retry the"
+                        + " same request after the Retry-After delay. If the error persists, an operator must provide"
+                        + " more " + shortage.resource() + ".");
     }
 
     private static Problem expired(@Nullable TransactionId id) {

@@ -2,6 +2,7 @@ package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import io.assent.transport.BoundedBody;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -42,6 +43,9 @@ public final class Forwarder implements DisposableBean {
             Headers.INDEX,
             Headers.STALENESS);
 
+    /** The size limit of a response. The largest are pages of search results. Backups are never forwarded. */
+    static final long MAX_RESPONSE_BYTES = 16L * 1024 * 1024;
+
     /** The timeout for the headers of a streaming response. */
     private static final Duration STREAM_HEADERS_TIMEOUT = Duration.ofSeconds(5);
 
@@ -67,7 +71,8 @@ public final class Forwarder implements DisposableBean {
      * @param url the base URL of the other node
      * @param timeout the timeout for the response, including its body
      * @return the response, whatever its status
-     * @throws IOException if no response arrived, in which case the request may or may not have taken effect
+     * @throws IOException if no response arrived or it exceeds the size limit, in which case the request may or may
+     *     not have taken effect
      * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
@@ -79,8 +84,8 @@ public final class Forwarder implements DisposableBean {
                             + " leader.");
         }
         try {
-            return toResponseEntity(
-                    exchange(toHttpRequest(request, url, timeout), BodyHandlers.ofByteArray(), timeout));
+            return toResponseEntity(exchange(
+                    toHttpRequest(request, url, timeout), head -> new BoundedBody(MAX_RESPONSE_BYTES), timeout));
         } finally {
             permits.release();
         }

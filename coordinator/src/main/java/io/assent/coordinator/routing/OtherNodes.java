@@ -1,6 +1,7 @@
 package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.MissingNodeView;
+import io.assent.transport.BoundedBody;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -97,6 +98,9 @@ public final class OtherNodes implements DisposableBean {
             case HttpTimeoutException e -> "The node did not respond within " + timeout.toMillis() / 1000.0 + " s.";
             case ResponseStatusException e ->
                 "The node responded with status " + e.getStatusCode().value() + ".";
+            case BoundedBody.TooLongException e ->
+                "The node's response exceeds " + Forwarder.MAX_RESPONSE_BYTES / (1024 * 1024)
+                        + " MB. Request fewer results.";
             case ConnectException e -> "The node is unreachable at " + node.url() + ".";
             case IOException e
             when Tls.isHandshakeFailure(e) ->

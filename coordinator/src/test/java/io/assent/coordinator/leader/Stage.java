@@ -50,6 +50,7 @@ final class Stage {
     final List<Transaction> ended = new ArrayList<>();
     final List<Transaction> archived = new ArrayList<>();
     final Heard live = new Heard();
+    final ScriptedCapacity capacity = new ScriptedCapacity();
     final Map<Phase, Duration> phases = new EnumMap<>(Phase.class);
     final List<Duration> commitLatencies = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
@@ -70,7 +71,8 @@ final class Stage {
                 clock,
                 new Counting(),
                 (transaction, timeline) -> archived.add(transaction),
-                live);
+                live,
+                capacity);
         leader = newLeader(1);
     }
 

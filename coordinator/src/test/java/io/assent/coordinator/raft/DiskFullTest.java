@@ -1,23 +1,23 @@
 package io.assent.coordinator.raft;
 
+import static io.assent.coordinator.SmallDisks.fill;
 import static io.assent.coordinator.raft.LogCluster.PATIENCE;
 import static io.assent.coordinator.raft.LogCluster.append;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.SmallDisks;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.state.BirthMark;
+import io.assent.protocol.state.Horizon;
+import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,18 +36,12 @@ class DiskFullTest {
     @TempDir
     private Path directory;
 
-    private final List<Path> mounted = new ArrayList<>();
+    private final SmallDisks disks = new SmallDisks();
     private LogCluster cluster;
 
     @BeforeEach
     void mount() throws Exception {
-        for (int n = 1; n <= 3; n++) {
-            Path at = Files.createDirectories(directory.resolve("n" + n));
-            assumeThat(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", at.toString()))
-                    .as("mounting a small file system needs rights that this user has not")
-                    .isZero();
-            mounted.add(at);
-        }
+        disks.mountThree(directory, 64);
         cluster = new LogCluster(directory, 3, 1, TIGHT).startAll();
         cluster.commit(0, Records.founded());
     }
@@ -57,24 +51,19 @@ class DiskFullTest {
         if (cluster != null) {
             cluster.close();
         }
-        for (Path at : mounted) {
-            run("umount", "-l", at.toString());
-        }
+        disks.unmount();
     }
 
     @Test
-    void aLeaderWithLittleRoomHandsOverAndRefusesUntilThereIsRoomAgain() throws IOException {
+    void aLeaderWithLittleRoomReportsItAndStillAppendsForget() throws IOException {
         int tight = cluster.awaitLeader(0);
         Node node = cluster.node(tight);
         assertThat(cluster.dataDir(tight).resolve("ballast")).hasSize(8L * MB);
         Path filler = fill(cluster.dataDir(tight), 14L * MB);
 
-        await().atMost(PATIENCE)
-                .until(() -> !node.log(0).leadership().ready()
-                        && !node.log(0).status().accepting());
-        assertThat(append(node, 0)).isInstanceOf(Recorder.Refused.class);
-        assertThat(cluster.awaitLeader(0)).isNotEqualTo(tight);
-        cluster.awaitSameState(0, cluster.commit(0).index());
+        await().atMost(PATIENCE).until(() -> !node.log(0).status().accepting());
+        LogRecord forget = new LogRecord.Forgotten(new Horizon(1, 1), new BirthMark(1, new Horizon(1, 1)));
+        assertThat(append(node, 0, forget)).isInstanceOf(Recorder.Applied.class);
         assertThat(node.deaths()).isEmpty();
 
         Files.delete(filler);
@@ -120,20 +109,6 @@ class DiskFullTest {
                 .resolve("raft-meta"));
     }
 
-    /** Writes until this many bytes are free, or nothing is. */
-    private static Path fill(Path at, long free) throws IOException {
-        Path file = Files.createTempFile(at, "filler", "");
-        byte[] block = new byte[64 * 1024];
-        try (OutputStream out = Files.newOutputStream(file)) {
-            while (Files.getFileStore(at).getUsableSpace() - block.length >= free) {
-                out.write(block);
-            }
-        } catch (IOException e) {
-            assertThat(free).as("the disk is full").isZero();
-        }
-        return file;
-    }
-
     private static void removeFillers(Path at) throws IOException {
         try (var files = Files.list(at)) {
             for (Path file : files.filter(f -> f.getFileName().toString().startsWith("filler"))
@@ -141,13 +116,5 @@ class DiskFullTest {
                 Files.delete(file);
             }
         }
-    }
-
-    private static int run(String... command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        return process.waitFor(30, TimeUnit.SECONDS) ? process.exitValue() : -1;
     }
 }

@@ -3,9 +3,12 @@ package io.assent.coordinator.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
+import io.assent.transport.BoundedBody;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.http.HttpTimeoutException;
@@ -43,6 +46,31 @@ class ForwarderTest {
             }
         } finally {
             forwarder.destroy();
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void responseAboveTheSizeLimitIsDiscarded() throws Exception {
+        Forwarder forwarder =
+                new Forwarder(new Binder().bindOrCreate("cluster", ClusterProperties.class), Tls.jvmDefault("unused"));
+        IncomingRequest request = new IncomingRequest("GET", "/v1/cluster", new TreeMap<>(), () -> new byte[0], false);
+        HttpServer peer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        peer.createContext("/", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody().write(new byte[(int) Forwarder.MAX_RESPONSE_BYTES + 1]);
+            }
+        });
+        peer.start();
+        try {
+            String url = "http://127.0.0.1:" + peer.getAddress().getPort();
+
+            assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1)))
+                    .isInstanceOf(BoundedBody.TooLongException.class);
+        } finally {
+            forwarder.destroy();
+            peer.stop(0);
         }
     }
 

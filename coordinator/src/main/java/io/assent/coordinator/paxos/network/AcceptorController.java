@@ -182,7 +182,8 @@ final class AcceptorController {
                 List.copyOf(acceptor.log().state().holders()),
                 acceptor.recordedIds().values().stream()
                         .map(IdentityForm.Known::of)
-                        .toList());
+                        .toList(),
+                acceptor.log().status().accepting() ? null : Boolean.TRUE);
     }
 
     /**

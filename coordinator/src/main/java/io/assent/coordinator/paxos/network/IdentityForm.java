@@ -25,13 +25,15 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
      * @param incarnation the incarnation of the storage, as 16 hexadecimal digits, or null until it is open
      * @param holders the ids of all replicas that are known to have held data of the group
      * @param known the acceptor id of each replica, from the latest list in the node's log that includes the replica
+     * @param lowDisk true if the replica is low on disk space, otherwise null
      */
     record Group(
             @Nullable Integer group,
             @Nullable String replica,
             @Nullable String incarnation,
             @Nullable List<String> holders,
-            @Nullable List<Known> known) {}
+            @Nullable List<Known> known,
+            @Nullable Boolean lowDisk) {}
 
     /** An acceptor as recorded in the log: a replica id and a storage incarnation of 16 hexadecimal digits. */
     record Known(@Nullable String replica, @Nullable String incarnation) {
@@ -76,6 +78,11 @@ record IdentityForm(@Nullable String node, @Nullable List<Group> groups) {
             }
         });
         return holders;
+    }
+
+    /** Returns whether the node is low on disk space. Earlier releases never report that. */
+    boolean hasLowDisk() {
+        return stream(groups).anyMatch(entry -> Objects.equals(entry.lowDisk(), true));
     }
 
     private Stream<Group> entriesOf(int group) {

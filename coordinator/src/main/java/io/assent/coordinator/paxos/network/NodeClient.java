@@ -1,8 +1,8 @@
 package io.assent.coordinator.paxos.network;
 
-import io.assent.coordinator.delivery.BoundedBody;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.security.Credentials;
+import io.assent.transport.BoundedBody;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -75,6 +75,11 @@ public final class NodeClient implements DisposableBean {
                     LOG.debug("Failed to query a node's acceptor identity: url={}", url, failure);
                     return Optional.empty();
                 });
+    }
+
+    /** Queries whether a node is low on disk space. The future never fails, and yields empty without a response. */
+    public CompletableFuture<Optional<Boolean>> hasLowDisk(String url) {
+        return identity(url).thenApply(identity -> identity.map(IdentityForm::hasLowDisk));
     }
 
     /**

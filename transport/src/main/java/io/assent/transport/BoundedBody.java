@@ -1,4 +1,4 @@
-package io.assent.coordinator.delivery;
+package io.assent.transport;
 
 import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;

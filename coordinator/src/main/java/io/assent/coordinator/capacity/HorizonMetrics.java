@@ -1,0 +1,37 @@
+package io.assent.coordinator.capacity;
+
+import io.assent.coordinator.leader.Log;
+import io.assent.coordinator.leader.RuntimeLimits;
+import io.assent.coordinator.leader.RuntimeProperties;
+import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.raft.RaftNode;
+import io.assent.protocol.state.GroupState;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import org.springframework.stereotype.Component;
+
+/** Publishes how far each group's retention horizon is overdue. While the horizon stands still, the store only grows. */
+@Component
+final class HorizonMetrics {
+
+    HorizonMetrics(RaftNode node, RuntimeProperties properties, SteadyClock clock, MeterRegistry meters) {
+        RuntimeLimits limits = properties.limits();
+        for (Log log : node.hosted()) {
+            Gauge.builder("assent.horizon.lag", () -> lagMillis(log.state(), limits, clock.millis()) / 1000.0)
+                    .description("Time since the oldest retained outcomes should have been discarded")
+                    .baseUnit("seconds")
+                    .tag("group", Integer.toString(log.state().group()))
+                    .register(meters);
+        }
+    }
+
+    /** Returns the time since the horizon should have passed the oldest birth mark above it, or 0. */
+    static long lagMillis(GroupState state, RuntimeLimits limits, long now) {
+        long dueAfter = limits.retention().plus(limits.retentionCheckInterval()).toMillis();
+        return state.marks().stream()
+                .filter(mark -> mark.born().compareTo(state.horizon()) > 0)
+                .findFirst()
+                .map(oldest -> Math.max(0, now - oldest.at() - dueAfter))
+                .orElse(0L);
+    }
+}

@@ -1,0 +1,82 @@
+package io.assent.coordinator.capacity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** The guard on a heap of 1,000 bytes. */
+class HeapGuardTest {
+
+    private long live;
+    private long garbage;
+    private long now;
+    private int collections;
+    private final HeapGuard guard = new HeapGuard(new ScriptedHeap(), () -> now);
+
+    /** A collection takes a second. */
+    private final class ScriptedHeap implements Heap {
+        @Override
+        public long capacity() {
+            return 1_000;
+        }
+
+        @Override
+        public long survivors() {
+            return live + garbage;
+        }
+
+        @Override
+        public long collect() {
+            collections++;
+            garbage = 0;
+            now += Duration.ofSeconds(1).toNanos();
+            return live;
+        }
+    }
+
+    private boolean isShortAfter(int seconds, long liveBytes, long garbageBytes) {
+        now += Duration.ofSeconds(seconds).toNanos();
+        live = liveBytes;
+        garbage = garbageBytes;
+        return guard.check();
+    }
+
+    @Test
+    void requestsNoCollectionBelowTheLimit() {
+        assertThat(isShortAfter(0, 100, 750)).isFalse();
+        assertThat(collections).isZero();
+    }
+
+    @Test
+    void garbageIsNoShortage() {
+        assertThat(isShortAfter(0, 100, 890)).isFalse();
+    }
+
+    @Test
+    void aHeapJustBelowTheLimitIsCollectedAgainOnlyAfterItHasGrown() {
+        assertThat(isShortAfter(0, 845, 10)).isFalse();
+        assertThat(isShortAfter(600, 845, 40)).isFalse();
+        assertThat(collections).isEqualTo(1);
+
+        assertThat(isShortAfter(0, 900, 0)).isTrue();
+    }
+
+    @Test
+    void aShortageEndsOnlyWellBelowTheLimit() {
+        assertThat(isShortAfter(0, 860, 0)).isTrue();
+        assertThat(isShortAfter(60, 760, 100)).isTrue();
+        assertThat(isShortAfter(0, 750, 0)).isFalse();
+        assertThat(isShortAfter(0, 840, 0)).isFalse();
+        assertThat(isShortAfter(0, 860, 0)).isTrue();
+    }
+
+    @Test
+    void anIdleNodeRecoversWithoutSpendingItsTimeOnCollections() {
+        assertThat(isShortAfter(0, 900, 0)).isTrue();
+        assertThat(isShortAfter(29, 100, 800)).isTrue();
+        assertThat(collections).isEqualTo(1);
+
+        assertThat(isShortAfter(1, 100, 800)).isFalse();
+    }
+}
