@@ -2,9 +2,12 @@ package io.assent.coordinator;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.context.event.ApplicationPreparedEvent;
 import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
+import org.springframework.context.ApplicationListener;
 
 /** Starts one coordinator node. */
 @SpringBootApplication
@@ -23,6 +26,19 @@ public class CoordinatorApplication {
             return;
         }
         AddressCache.shorten();
-        SpringApplication.run(CoordinatorApplication.class, args);
+        SpringApplication application = new SpringApplication(CoordinatorApplication.class);
+        application.addListeners(new StartupNotice());
+        application.run(args);
+    }
+
+    /** Explains the silence while the node creates its components and opens its data, as soon as logging works. */
+    private static final class StartupNotice implements ApplicationListener<ApplicationPreparedEvent> {
+
+        @Override
+        public void onApplicationEvent(ApplicationPreparedEvent event) {
+            LoggerFactory.getLogger(CoordinatorApplication.class)
+                    .info("Loading the coordinator and its data, which can take a minute. Until the HTTP port opens,"
+                            + " health checks fail and other nodes report this node as DOWN");
+        }
     }
 }
