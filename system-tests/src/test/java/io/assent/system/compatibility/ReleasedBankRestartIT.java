@@ -1,0 +1,28 @@
+package io.assent.system.compatibility;
+
+import io.assent.demo.cluster.Databases;
+import io.assent.demo.cluster.LocalCluster;
+import io.assent.protocol.FullTierTest;
+import io.assent.system.TestJars;
+import io.assent.system.failure.RollingRestarts;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests that services on a released SDK need no change to get through a rolling restart of the coordinators. */
+@FullTierTest
+class ReleasedBankRestartIT {
+
+    @ParameterizedTest
+    @MethodSource("io.assent.system.compatibility.Release#all")
+    void aRollingRestartAbortsNothing(Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+            throws IOException {
+        try (LocalCluster cluster = new LocalCluster(
+                TestJars.coordinator().program(), release.bank().program(), directory, Databases.EMBEDDED)) {
+            RollingRestarts.run(cluster, cluster.coordinators().size());
+        }
+    }
+}
