@@ -28,6 +28,12 @@ final class RatisSettings {
      */
     private static final int THREADS = 4;
 
+    /**
+     * The pauses between attempts to reach a follower, each with its number of attempts. By default, Ratis pauses for
+     * five seconds, during which a restarted node cannot become ready, and no longer pauses after 1,030 attempts.
+     */
+    private static final String RECONNECT_PAUSES = "1ms,10, 500ms," + Integer.MAX_VALUE;
+
     private RatisSettings() {}
 
     static RaftProperties of(LogProperties properties, Topology.Peer localPeer) {
@@ -88,6 +94,7 @@ final class RatisSettings {
     private static void configureAppend(RaftProperties settings, LogProperties.Append append) {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(settings, toSizeInBytes(append.bufferSize()));
+        RaftServerConfigKeys.Log.Appender.setRetryPolicy(settings, RECONNECT_PAUSES);
         RaftServerConfigKeys.Write.setByteLimit(settings, toSizeInBytes(append.pendingSize()));
         RaftServerConfigKeys.RetryCache.setExpiryTime(settings, toTimeDuration(append.retryCacheExpiry()));
     }
