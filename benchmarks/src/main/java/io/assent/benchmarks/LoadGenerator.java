@@ -51,12 +51,16 @@ public final class LoadGenerator {
         System.exit(ended && !report.hasFailed() ? 0 : 1);
     }
 
-    /** Returns whether all measurements completed. If not, the process logs are kept. */
+    /** Returns whether all measurements completed. The process logs are kept if anything failed. */
     private static boolean run(CommandLine line, Report report) throws IOException {
         Path directory = Files.createTempDirectory("assent-benchmarks");
         try {
             new LoadGenerator(line, report).run(directory);
-            FileSystemUtils.deleteRecursively(directory);
+            if (report.needsLogs()) {
+                System.err.println("Logs and data are kept in " + directory + ".");
+            } else {
+                FileSystemUtils.deleteRecursively(directory);
+            }
             return true;
         } catch (IllegalStateException | IllegalArgumentException | IOException e) {
             System.err.println(e.getMessage());

@@ -63,6 +63,9 @@ public final class Banks implements AutoCloseable {
             List<String> arguments = new ArrayList<>(databases.get(i).settings());
             arguments.addAll(List.of(
                     "--server.port=" + port, "--assent.participant.id=" + name, "--assent.coordinators=" + all));
+            // Makes a 500 response name its cause.
+            arguments.addAll(
+                    List.of("--spring.web.error.include-exception=true", "--spring.web.error.include-message=always"));
             ChildProcess process = new ChildProcess(name, program.command(arguments), directory);
             process.start();
             banks.processes.add(process);

@@ -11,12 +11,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A workload of transfers between arbitrary accounts at two banks, in alternating directions.
+ * A workload of transfers between random accounts at two banks, in alternating directions.
+ *
+ * <p>An account is either only debited or only credited. A {@link #JOINT} transfer locks its source before its target,
+ * so two opposite transfers between the same accounts would deadlock. Neither database could detect that, and both
+ * transfers would fail after a lock timeout.
  *
  * @param banks the base URLs of the two banks
  * @param route the path of the transfer endpoint
+ * @param failures receives the causes of failed transfers
  */
-public record Transfers(HttpCalls http, List<URI> banks, String route) implements Workload {
+public record Transfers(HttpCalls http, List<URI> banks, String route, FailedTransfers failures) implements Workload {
 
     /** The sample bank's endpoint, which calls both banks in one distributed transaction. */
     public static final String DISTRIBUTED = "/transfers";
@@ -27,6 +32,8 @@ public record Transfers(HttpCalls http, List<URI> banks, String route) implement
     /** Like {@link #PLAIN}, but in one distributed transaction. */
     public static final String JOINT = "/joint/transfers";
 
+    private static final int ACCOUNTS_PER_SIDE = Banks.ACCOUNTS / 2;
+
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
     public Transfers {
@@ -36,23 +43,36 @@ public record Transfers(HttpCalls http, List<URI> banks, String route) implement
     @Override
     public Attempt attempt(long number) {
         int from = (int) (number % 2);
-        Map<String, Object> body =
-                Map.of("from", account(banks.get(from)), "to", account(banks.get(1 - from)), "amount", "0.01");
+        Map<String, Object> body = Map.of(
+                "from",
+                account(banks.get(from), 0),
+                "to",
+                account(banks.get(1 - from), ACCOUNTS_PER_SIDE),
+                "amount",
+                "0.01");
         try {
             HttpCalls.Response response = http.post(banks.get(from).resolve(route), JSON.writeValueAsBytes(body));
-            boolean good = response.status() / 100 == 2;
-            return new Attempt(good ? Attempt.COMMITTED : HttpCalls.failureLabel(response), null, 0);
+            return response.status() / 100 == 2
+                    ? new Attempt(Attempt.COMMITTED, null, 0)
+                    : fail(HttpCalls.failureLabel(response), response.body());
         } catch (IOException e) {
-            return new Attempt(e.getClass().getSimpleName(), null, 0);
+            return fail(e.getClass().getSimpleName(), e.toString());
         }
     }
 
-    private Map<String, Object> account(URI bank) {
+    private Attempt fail(String label, String cause) {
+        failures.add(route, label, cause);
+        return new Attempt(label, null, 0);
+    }
+
+    private Map<String, Object> account(URI bank, int firstAccount) {
         char kind = route.equals(PLAIN) ? Banks.NON_ATOMIC : Banks.ATOMIC;
         return Map.of(
                 "bank",
                 bank,
                 "account",
-                kind + Integer.toString(ThreadLocalRandom.current().nextInt(Banks.ACCOUNTS)));
+                kind
+                        + Integer.toString(
+                                firstAccount + ThreadLocalRandom.current().nextInt(ACCOUNTS_PER_SIDE)));
     }
 }

@@ -43,6 +43,7 @@ public final class Report {
     private final StringBuilder text = new StringBuilder();
     private final Table targets = new Table("target", "what", "wanted", "measured", "met");
     private boolean failed;
+    private boolean failedRequests;
 
     /**
      * Creates a report.
@@ -71,6 +72,17 @@ public final class Report {
     /** Adds a paragraph to the section that was added last. */
     public void paragraph(String sentence) {
         add(sentence);
+    }
+
+    /** Adds a paragraph about requests that failed unexpectedly. */
+    public void failedRequests(String sentence) {
+        failedRequests = true;
+        paragraph(sentence);
+    }
+
+    /** Returns whether a request or a required check has failed, so that the logs of the processes should be kept. */
+    public boolean needsLogs() {
+        return failedRequests || hasFailed();
     }
 
     /**

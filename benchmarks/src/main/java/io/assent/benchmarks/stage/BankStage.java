@@ -4,6 +4,7 @@ import io.assent.benchmarks.bank.BankDatabase;
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.Banks;
 import io.assent.benchmarks.bank.Engine;
+import io.assent.benchmarks.bank.FailedTransfers;
 import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
@@ -33,6 +34,7 @@ public final class BankStage implements Stage {
             return;
         }
         report.progress("two banks");
+        FailedTransfers failures = new FailedTransfers();
         try (Banks banks = start(fixture)) {
             Table table = new Table(
                     "callers",
@@ -43,7 +45,7 @@ public final class BankStage implements Stage {
                     "errors");
             for (int callers : CALLERS) {
                 Measured measured = ClosedLoop.run(
-                        new Transfers(fixture.http(), banks.urls(), Transfers.DISTRIBUTED),
+                        new Transfers(fixture.http(), banks.urls(), Transfers.DISTRIBUTED, failures),
                         callers,
                         fixture.settings().ramp(),
                         fixture.settings().window(),
@@ -57,6 +59,7 @@ public final class BankStage implements Stage {
                         ClosedStage.errors(measured));
             }
             report.section("Transfers between two banks", table, banks.auditSentence());
+            failures.describe().forEach(report::failedRequests);
         }
     }
 

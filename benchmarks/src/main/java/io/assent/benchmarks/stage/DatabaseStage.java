@@ -32,6 +32,7 @@ public final class DatabaseStage {
     private final Settings settings;
     private final Pinning pinning;
     private final Path directory;
+    private final List<String> failures = new ArrayList<>();
 
     public DatabaseStage(Settings settings, Pinning pinning, Path directory) {
         this.settings = settings;
@@ -70,6 +71,7 @@ public final class DatabaseStage {
             // Report partial results even if a later engine fails.
             report.section(TITLE, explanation(), table);
             remarks.forEach(report::paragraph);
+            failures.forEach(report::failedRequests);
         }
     }
 
@@ -116,6 +118,7 @@ public final class DatabaseStage {
                     engine.title() + ": processor time of a transfer over two local transactions",
                     OVER_PLAIN,
                     TransferSlice.ratio(ours, slices.getOrDefault(Approach.PLAIN, List.of())));
+            fixture.describeFailures().forEach(sentence -> failures.add(engine.title() + ": " + sentence));
             return engine.title() + ": " + fixture.auditSentence();
         }
     }

@@ -4,6 +4,7 @@ import io.assent.benchmarks.bank.BankDatabase;
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.Banks;
 import io.assent.benchmarks.bank.Engine;
+import io.assent.benchmarks.bank.FailedTransfers;
 import io.assent.benchmarks.bank.JtaTransfers;
 import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
@@ -32,6 +33,7 @@ final class TransferFixture implements AutoCloseable {
     private final HttpCalls http;
     private final List<BankDatabase> databases;
     private final Banks banks;
+    private final FailedTransfers failures = new FailedTransfers();
     private final @Nullable JtaTransfers jta;
     private final @Nullable TransferFixture baseline;
 
@@ -119,7 +121,7 @@ final class TransferFixture implements AutoCloseable {
     }
 
     private ClosedLoop loop(String route) {
-        return new ClosedLoop(new Transfers(http, banks.urls(), route), CALLERS, ClosedLoop.Observer.NONE);
+        return new ClosedLoop(new Transfers(http, banks.urls(), route, failures), CALLERS, ClosedLoop.Observer.NONE);
     }
 
     /** Measures one window of a transfer method after a ramp-up. */
@@ -161,6 +163,15 @@ final class TransferFixture implements AutoCloseable {
     /** Returns a sentence that reports whether the total balance is unchanged. */
     String auditSentence() {
         return banks.auditSentence();
+    }
+
+    /** Returns one sentence for each kind of failed transfer, including those of the baseline build. */
+    List<String> describeFailures() {
+        List<String> ofBaseline = baseline == null ? List.of() : baseline.describeFailures();
+        return Stream.concat(
+                        failures.describe().stream(),
+                        ofBaseline.stream().map(sentence -> "in the baseline build, " + sentence))
+                .toList();
     }
 
     /** Stops all processes. The databases stop last, because the others depend on them. */
