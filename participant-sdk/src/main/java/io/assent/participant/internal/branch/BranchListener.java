@@ -37,15 +37,31 @@ public final class BranchListener implements TransactionExecutionListener {
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
+        if (beforeDefinitionIsKnown(transaction)) {
+            beginOutsideUnit(transaction);
+        }
+    }
+
+    /**
+     * Handles a transaction whose propagation and isolation level do not affect the branch.
+     *
+     * @return true if the transaction needs {@link #beginOutsideUnit} instead
+     */
+    boolean beforeDefinitionIsKnown(TransactionExecution transaction) {
         if (transaction.isNested() || units.isInIndependentScope()) {
-            return; // A savepoint in an existing transaction, or deliberately independent work.
+            return false; // A savepoint in an existing transaction, or deliberately independent work.
         }
         units.endCompletedUnit();
         UnitOfWork unit = units.current().orElse(null);
         if (unit != null) {
             beforeBeginWith(unit, transaction);
-            return;
+            return false;
         }
+        return TransactionContext.current() != null;
+    }
+
+    /** Begins a unit for a transaction inside a distributed transaction, or rejects it if it would commit by itself. */
+    void beginOutsideUnit(TransactionExecution transaction) {
         TransactionContext context = TransactionContext.current();
         if (context == null || transaction.isReadOnly() && !hasBranchWork(context)) {
             return;

@@ -31,7 +31,10 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
 
     private static final Logger LOG = LoggerFactory.getLogger(ProgrammaticTransactions.class);
 
-    /** Holds the transaction from Spring's listener callback until the call of {@code doBegin} that follows it. */
+    /**
+     * Holds a transaction whose definition matters, from Spring's listener callback until the call of {@code doBegin}
+     * that follows it. Ordinary local transactions and those of {@code @Branch} methods are never stored.
+     */
     private static final ThreadLocal<@Nullable TransactionExecution> BEGINNING = new ThreadLocal<>();
 
     private final BranchListener listener;
@@ -68,7 +71,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (!transaction.isNested()) {
+        if (listener.beforeDefinitionIsKnown(transaction)) {
             BEGINNING.set(transaction);
         }
     }
@@ -97,23 +100,31 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {
-        TransactionExecution execution = BEGINNING.get();
+        // The entry belongs to an earlier transaction if another listener has prevented that one from beginning.
+        if (!(BEGINNING.get() instanceof DefaultTransactionStatus status && status.getTransaction() == transaction)) {
+            doBegin.run();
+            return;
+        }
         BEGINNING.remove();
-        units.endCompletedUnit();
         if (applies(definition, TransactionDefinition.PROPAGATION_REQUIRES_NEW)) {
             independent.put(transaction, units.enterIndependentScope());
+        } else {
+            beginOutsideUnit(status, definition);
         }
-        Scope isolation = definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
-                ? () -> {}
-                : units.requestIsolation(SpringTransactions.isolationOf(definition));
         try {
-            if (execution != null) {
-                listener.beforeBegin(execution);
-            }
             doBegin.run();
         } catch (Throwable failure) {
             endIndependence(transaction);
             throw failure;
+        }
+    }
+
+    private void beginOutsideUnit(TransactionExecution transaction, TransactionDefinition definition) {
+        Scope isolation = definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
+                ? () -> {}
+                : units.requestIsolation(SpringTransactions.isolationOf(definition));
+        try {
+            listener.beginOutsideUnit(transaction);
         } finally {
             isolation.close();
         }
@@ -155,7 +166,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     private void endIndependence(Object transaction) {
-        Scope scope = independent.remove(transaction);
+        Scope scope = independent.isEmpty() ? null : independent.remove(transaction);
         if (scope != null) {
             scope.close();
         }
