@@ -14,6 +14,8 @@ enum Difference {
     LATE_CONSTRAINT("A deferred constraint fails"),
     FAILURE_ABORTS("A transactional method fails, and its caller continues"),
     STRICTER_ISOLATION("A later call needs a stricter isolation level"),
+    INNER_ISOLATION("An inner transaction declares an isolation level"),
+    TEMPLATE_INSIDE_SUPPORTS("A `TransactionTemplate` with `NOT_SUPPORTED` runs inside a `SUPPORTS` method"),
     TEMPORARY_TABLE("The transaction uses a temporary table"),
     LATE_RESULT("The method returns a future"),
     READ_ONLY_WRITE("A read-only method changes data");

@@ -1,14 +1,18 @@
 package io.assent.participant.parity;
 
+import static io.assent.participant.parity.Scenario.Mode.INITIATOR;
 import static io.assent.participant.parity.Scenario.catching;
 import static io.assent.participant.parity.Scenario.fail;
 import static io.assent.participant.parity.Scenario.inside;
 import static io.assent.participant.parity.Scenario.steps;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
+import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionStatus;
@@ -21,6 +25,10 @@ final class TemplateScenarios {
     private TemplateScenarios() {}
 
     static List<Scenario> all() {
+        return Stream.concat(propagation().stream(), isolation().stream()).toList();
+    }
+
+    private static List<Scenario> propagation() {
         return List.of(
                 inside(
                         "TransactionTemplate joins",
@@ -47,8 +55,62 @@ final class TemplateScenarios {
                         "TransactionTemplate with NOT_SUPPORTED",
                         shop -> betweenChanges(shop, () -> with(shop, PROPAGATION_NOT_SUPPORTED, () -> log(shop)))),
                 inside(
+                                "TransactionTemplate with NOT_SUPPORTED in a SUPPORTS method",
+                                shop -> betweenChanges(
+                                        shop,
+                                        () -> shop.supports(
+                                                () -> with(shop, PROPAGATION_NOT_SUPPORTED, () -> log(shop)))))
+                        .differs(
+                                INITIATOR,
+                                Difference.TEMPLATE_INSIDE_SUPPORTS,
+                                "cannot suspend the distributed",
+                                "a=10"),
+                inside(
                         "a manager that is injected by its class begins REQUIRES_NEW",
                         shop -> betweenChanges(shop, () -> logThroughManager(shop))));
+    }
+
+    /** Under {@code @Transactional}, a template that joins has the level of the outer transaction. */
+    private static List<Scenario> isolation() {
+        return List.of(
+                inside(
+                        "the isolation level of a TransactionTemplate in a joined method",
+                        shop -> shop.required(() -> addSerializably(shop))),
+                inside(
+                        "the isolation level of a TransactionTemplate with REQUIRES_NEW",
+                        shop -> steps(
+                                () -> shop.add(1),
+                                () -> serializable(shop, PROPAGATION_REQUIRES_NEW)
+                                        .execute(status -> isolationLevel(shop)))),
+                inside("the isolation level of the first TransactionTemplate", shop -> addSerializably(shop))
+                        .differs(
+                                INITIATOR,
+                                Difference.INNER_ISOLATION,
+                                "[" + Connection.TRANSACTION_SERIALIZABLE + "]",
+                                "a=11"),
+                inside(
+                                "a stricter isolation level of a later TransactionTemplate",
+                                shop -> steps(() -> shop.add(1), () -> addSerializably(shop)))
+                        .differs(INITIATOR, Difference.INNER_ISOLATION, "needs a stricter one", "a=10"));
+    }
+
+    /** Makes a change through a template, and returns the isolation level that was in effect. */
+    private static Object addSerializably(Shop shop) {
+        return serializable(shop, PROPAGATION_REQUIRED).execute(status -> {
+            shop.add(1);
+            return isolationLevel(shop);
+        });
+    }
+
+    private static TransactionTemplate serializable(Shop shop, int propagation) {
+        TransactionTemplate template = new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
+        template.setPropagationBehavior(propagation);
+        template.setIsolationLevel(Connection.TRANSACTION_SERIALIZABLE);
+        return template;
+    }
+
+    private static Object isolationLevel(Shop shop) {
+        return shop.jdbc().execute((Connection connection) -> connection.getTransactionIsolation());
     }
 
     /** The second change shows that work is part of the outer transaction again afterwards. */
