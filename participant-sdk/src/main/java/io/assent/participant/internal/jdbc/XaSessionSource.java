@@ -18,6 +18,7 @@ final class XaSessionSource extends AbstractDataSource {
     private final Dialect dialect;
     private final List<String> initSql;
     private final Duration timeout;
+    private volatile int loginTimeout;
 
     /**
      * Creates the source.
@@ -45,6 +46,20 @@ final class XaSessionSource extends AbstractDataSource {
             opened.close();
             throw e;
         }
+    }
+
+    /**
+     * Stores the value, which HikariCP sets at startup and reads at shutdown to wait for connections that are being
+     * opened. The login itself is limited by the XA data source.
+     */
+    @Override
+    public void setLoginTimeout(int seconds) {
+        loginTimeout = seconds;
+    }
+
+    @Override
+    public int getLoginTimeout() {
+        return loginTimeout;
     }
 
     @Override
