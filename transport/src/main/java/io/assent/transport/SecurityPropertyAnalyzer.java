@@ -1,6 +1,5 @@
-package io.assent.participant.autoconfigure;
+package io.assent.transport;
 
-import io.assent.transport.SecurityPropertyException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
