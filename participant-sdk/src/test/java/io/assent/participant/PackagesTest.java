@@ -6,6 +6,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.assent.protocol.MarkdownCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,9 +35,6 @@ class PackagesTest {
             Path.of("..", "docs", "developing", "errors.md"),
             Path.of("..", "docs", "developing", "databases.md"),
             Path.of("..", "docs", "developing", "testing.md"));
-
-    /** A fenced block, an indented block, or inline code. */
-    private static final Pattern CODE = Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
 
     private static final Pattern TYPE = Pattern.compile("(?<![\\w-])[A-Z]\\w+");
 
@@ -64,10 +61,7 @@ class PackagesTest {
     }
 
     private static Stream<String> typeNamesIn(String markdown) {
-        return CODE.matcher(markdown)
-                .results()
-                .flatMap(code -> TYPE.matcher(code.group()).results())
-                .map(MatchResult::group);
+        return MarkdownCode.find(TYPE, markdown);
     }
 
     private static Stream<JavaClass> classesIn(Set<String> packages) {

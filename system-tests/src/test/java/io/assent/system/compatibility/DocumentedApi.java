@@ -1,5 +1,6 @@
 package io.assent.system.compatibility;
 
+import io.assent.protocol.MarkdownCode;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -32,9 +33,6 @@ final class DocumentedApi {
     /** Types that no page names, but that the released bank's crash points implement. */
     private static final Set<String> USED_BY_BANK = Set.of("BranchResource", "ResourceBranch", "Ledger");
 
-    /** A fenced block, an indented block, or inline code. */
-    private static final Pattern CODE = Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
-
     private static final Pattern TYPE_NAME = Pattern.compile("(?<![\\w-])[A-Z]\\w+(?![\\w-])");
 
     private DocumentedApi() {}
@@ -44,10 +42,7 @@ final class DocumentedApi {
         Set<String> names = new TreeSet<>(IMPLIED);
         names.addAll(USED_BY_BANK);
         for (Path page : pages(release.checkout())) {
-            CODE.matcher(Files.readString(page))
-                    .results()
-                    .flatMap(code -> TYPE_NAME.matcher(code.group()).results())
-                    .forEach(name -> names.add(name.group()));
+            MarkdownCode.find(TYPE_NAME, Files.readString(page)).forEach(names::add);
         }
         URL[] classPath = {release.bank().jar().toUri().toURL()};
         try (URLClassLoader loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
