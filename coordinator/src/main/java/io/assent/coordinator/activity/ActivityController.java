@@ -5,6 +5,7 @@ import static io.assent.coordinator.activity.ActivityRecorder.INTERVAL_MILLIS;
 import static io.assent.coordinator.activity.ActivityRecorder.INTERVAL_SECONDS;
 
 import io.assent.coordinator.activity.ActivityRecorder.NodeActivity;
+import io.assent.coordinator.operations.TransactionMetrics;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
 import io.assent.protocol.api.ActivityView;
@@ -96,6 +97,6 @@ final class ActivityController {
     }
 
     private static @Nullable String toCode(String tag) {
-        return tag.equals(Sample.NO_REASON) ? null : tag.toUpperCase(Locale.ROOT);
+        return tag.equals(TransactionMetrics.NONE) ? null : tag.toUpperCase(Locale.ROOT);
     }
 }

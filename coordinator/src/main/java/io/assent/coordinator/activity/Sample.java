@@ -1,5 +1,6 @@
 package io.assent.coordinator.activity;
 
+import io.assent.coordinator.operations.TransactionMetrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -27,35 +28,30 @@ record Sample(
     static final Sample EMPTY =
             new Sample(0, Map.of(), Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY);
 
-    /** The value of the {@code reason} tag if the leader did not know the reason. */
-    static final String NO_REASON = "none";
-
-    private static final String TRANSACTIONS = "assent.transactions";
-    private static final String COMMIT_LATENCY = "assent.commit.latency";
-    private static final String PHASE = "assent.phase";
-
     /** Reads this node's totals since it started. */
     static Sample read(MeterRegistry meters) {
-        long committed = meters.find(TRANSACTIONS).tag("outcome", "committed").counters().stream()
+        long committed = meters.find(TransactionMetrics.TRANSACTIONS).tag("outcome", "committed").counters().stream()
                 .mapToLong(counter -> (long) counter.count())
                 .sum();
         Map<String, Long> aborted = new HashMap<>();
-        for (Counter counter :
-                meters.find(TRANSACTIONS).tag("outcome", "aborted").counters()) {
-            String reason = Objects.requireNonNullElse(counter.getId().getTag("reason"), NO_REASON);
+        for (Counter counter : meters.find(TransactionMetrics.TRANSACTIONS)
+                .tag("outcome", "aborted")
+                .counters()) {
+            String reason = Objects.requireNonNullElse(counter.getId().getTag("reason"), TransactionMetrics.NONE);
             aborted.merge(reason, (long) counter.count(), Long::sum);
         }
         return new Sample(
                 committed,
                 aborted,
-                sum(meters.find(COMMIT_LATENCY).timers().stream()),
+                sum(meters.find(TransactionMetrics.COMMIT_LATENCY).timers().stream()),
                 readPhases(meters, "preparing", "delegated"),
                 readPhases(meters, "deciding", "delegating", "recording"),
                 readPhases(meters, "pre_committing", "committing"));
     }
 
     private static Histogram readPhases(MeterRegistry meters, String... phases) {
-        return sum(Stream.of(phases).flatMap(phase -> meters.find(PHASE).tag("phase", phase).timers().stream()));
+        return sum(Stream.of(phases)
+                .flatMap(phase -> meters.find(TransactionMetrics.PHASE).tag("phase", phase).timers().stream()));
     }
 
     private static Histogram sum(Stream<Timer> timers) {

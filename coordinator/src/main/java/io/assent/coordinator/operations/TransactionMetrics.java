@@ -18,9 +18,19 @@ import org.springframework.stereotype.Component;
  * does not block.
  */
 @Component
-final class TransactionMetrics implements Observer {
+public final class TransactionMetrics implements Observer {
 
-    private static final String NONE = "none";
+    /** The name of the counters of finished transactions. */
+    public static final String TRANSACTIONS = "assent.transactions";
+
+    /** The name of the timer of whole commits. */
+    public static final String COMMIT_LATENCY = "assent.commit.latency";
+
+    /** The name of the timers of the phases. */
+    public static final String PHASE = "assent.phase";
+
+    /** The value of the {@code outcome} or {@code reason} tag if there is none or the leader did not know it. */
+    public static final String NONE = "none";
 
     private final MeterRegistry meters;
     private final Map<OutcomeTags, Counter> outcomeCounters = new ConcurrentHashMap<>();
@@ -33,7 +43,7 @@ final class TransactionMetrics implements Observer {
 
     TransactionMetrics(MeterRegistry meters) {
         this.meters = meters;
-        this.commitLatency = withHistogram(Timer.builder("assent.commit.latency")
+        this.commitLatency = withHistogram(Timer.builder(COMMIT_LATENCY)
                 .description("Time from a commit request until every participant has acknowledged the commit"));
         this.adopted = Counter.builder("assent.adopted")
                 .description("Transactions that this node adopted from a previous leader")
@@ -51,7 +61,7 @@ final class TransactionMetrics implements Observer {
     }
 
     private Counter counter(OutcomeTags tags) {
-        return Counter.builder("assent.transactions")
+        return Counter.builder(TRANSACTIONS)
                 .description("Transactions that finished while this node was their leader")
                 .tag("protocol", tags.protocol())
                 .tag("outcome", tags.outcome())
@@ -65,7 +75,7 @@ final class TransactionMetrics implements Observer {
     }
 
     private Timer timer(Phase phase) {
-        return withHistogram(Timer.builder("assent.phase")
+        return withHistogram(Timer.builder(PHASE)
                 .description("Time that transactions spend in a phase")
                 .tag("phase", tag(phase)));
     }
