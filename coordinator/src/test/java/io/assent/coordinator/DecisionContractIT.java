@@ -157,6 +157,18 @@ class DecisionContractIT extends SingleNodeFixture {
 
     @ParameterizedTest
     @EnumSource
+    void anAbortHasADecisionTime(Protocol protocol) {
+        String id = begin(protocol);
+        api.post(path(id, "branches"), branch("a", protocol)).expect(201);
+
+        Api.Reply reply = api.post(path(id, "abort"), "").expect(200);
+
+        assertThat(reply.text("/decidedAt")).endsWith("Z");
+        assertThat(api.get("/v1/transactions/" + id).text("/decidedAt")).isEqualTo(reply.text("/decidedAt"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void abortIsToldAtOnceToAParticipantThatNobodyEnlisted(Protocol protocol) {
         String id = api.post("/v1/transactions", "{'protocol':'" + protocol + "','timeout':'PT24H'}")
                 .expect(201)

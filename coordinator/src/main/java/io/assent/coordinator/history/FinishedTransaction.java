@@ -28,7 +28,7 @@ record FinishedTransaction(Transaction transaction, Timeline timeline) {
     }
 
     private static boolean isSlow(Transaction transaction) {
-        if (transaction.decidedAt() == 0) { // Most aborts have no decision time.
+        if (transaction.decidedAt() == 0) { // An abort that an earlier version stored has no decision time.
             return transaction.deadline() != 0 && transaction.completedAt() > transaction.deadline();
         }
         return transaction.completedAt() - transaction.decidedAt() >= Situation.SLOW_MILLIS

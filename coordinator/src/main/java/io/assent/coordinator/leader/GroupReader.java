@@ -73,7 +73,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         }
         Stream<Listed> active = leaderTable.entries().stream()
                 .filter(entry -> entry.beginResponse() == null)
-                .map(entry -> toListed(entry.role(), () -> Situation.of(entry, phaseStartMillis(entry))));
+                .map(entry -> toListed(entry, () -> Situation.of(entry, phaseStartMillis(entry))));
         // Open in the log but not in the table: either not adopted yet, or finished except for a heuristic outcome.
         Stream<Listed> others = state.open().stream()
                 .filter(open -> !leaderTable.contains(open.id()))
@@ -81,7 +81,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
                     TransactionTable.Entry ended = leaderTable.recent(open.id());
                     return ended == null
                             ? toListed(open, true)
-                            : toListed(ended.role(), () -> Situation.ended(ended.toView(), open.heuristics()));
+                            : toListed(ended, () -> Situation.ended(ended.toView(), open.heuristics()));
                 });
         return Stream.concat(active, others);
     }
@@ -90,15 +90,16 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
     Stream<Listed> ended() {
         return table == null
                 ? Stream.empty()
-                : table.recent().map(entry -> toListed(entry.role(), () -> Situation.ended(entry.toView(), List.of())));
+                : table.recent().map(entry -> toListed(entry, () -> Situation.ended(entry.toView(), List.of())));
     }
 
     private long phaseStartMillis(TransactionTable.Entry entry) {
         return clock.millis() - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - entry.phaseSince());
     }
 
-    private static Listed toListed(CoordinatorRole role, Supplier<Situation> situation) {
-        return new Listed(role.id(), Listed.bornAt(role.origin().createdAt(), role.decidedAt()), situation);
+    private static Listed toListed(TransactionTable.Entry entry, Supplier<Situation> situation) {
+        CoordinatorRole role = entry.role();
+        return new Listed(role.id(), Listed.bornAt(role.origin().createdAt(), entry.decidedAt()), situation);
     }
 
     private static Listed toListed(OpenTransaction open, boolean leaderTable) {

@@ -113,6 +113,7 @@ public record Transaction(
             CoordinatorRole role,
             Description description,
             Map<String, DeliveryStatus> deliveryStatuses,
+            long decidedAt,
             long completedAt) {
         State state = stateOf(role.phase(), role.outcome());
         List<Branch> branches = role.members().stream()
@@ -129,7 +130,7 @@ public record Transaction(
                 role.origin().term(),
                 role.origin().createdAt(),
                 role.origin().deadline(),
-                role.decidedAt(),
+                decidedAt,
                 completedAt);
     }
 
