@@ -28,7 +28,6 @@ ENV SERVER_ADDRESS=0.0.0.0 \
     ASSENT_NODE_DATA_DIR=/data
 # There is no HEALTHCHECK, because the port and TLS are configurable. Compose and Helm probe /actuator/health/readiness.
 # With a read-only root file system, mount a writable /tmp: docker run --read-only --tmpfs /tmp
-# The Raft transport uses sun.misc.Unsafe. The option suppresses the JVM's warning at startup.
 # TrimNativeHeapInterval releases unused native memory. It is not in jvm.options because early Java 21 updates reject it.
-ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:TrimNativeHeapInterval=10000", "--sun-misc-unsafe-memory-access=allow", \
+ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:TrimNativeHeapInterval=10000", \
     "@/assent/options", "-jar", "/assent/assent.jar"]

@@ -60,21 +60,21 @@ x-participant: &participant
 services:
   coordinator-1:
     <<: *coordinator
-    command: ["java", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n1", "--assent.node.data-dir=/data"]
+    command: ["java", "-Dsun.misc.unsafe.memory.access=allow", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n1", "--assent.node.data-dir=/data"]
     environment: *nodes
     ports: ["127.0.0.1:8081:8080"]
     volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n1:/data"]
 
   coordinator-2:
     <<: *coordinator
-    command: ["java", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n2", "--assent.node.data-dir=/data"]
+    command: ["java", "-Dsun.misc.unsafe.memory.access=allow", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n2", "--assent.node.data-dir=/data"]
     environment: *nodes
     ports: ["127.0.0.1:8082:8080"]
     volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n2:/data"]
 
   coordinator-3:
     <<: *coordinator
-    command: ["java", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n3", "--assent.node.data-dir=/data"]
+    command: ["java", "-Dsun.misc.unsafe.memory.access=allow", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n3", "--assent.node.data-dir=/data"]
     environment: *nodes
     ports: ["127.0.0.1:8083:8080"]
     volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n3:/data"]

@@ -166,7 +166,11 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule ACTIVITY_READS_METERS = HouseRules.arrow(
-            "io.assent.coordinator.activity..", "it samples meters and adds nothing to the commit path", API, ROUTING);
+            "io.assent.coordinator.activity..",
+            "it samples meters and adds nothing to the commit path",
+            API,
+            ROUTING,
+            "io.assent.coordinator.operations");
 
     @ArchTest
     static final ArchRule OPERATIONS_READ = HouseRules.arrow(

@@ -17,7 +17,8 @@ public final class Jvm {
             // Saves page faults, which are expensive in virtual machines. The option exists only on Linux.
             "-XX:+IgnoreUnrecognizedVMOptions",
             "-XX:+UseTransparentHugePages",
-            "--enable-native-access=ALL-UNNAMED");
+            "--enable-native-access=ALL-UNNAMED",
+            "-Dsun.misc.unsafe.memory.access=allow");
 
     private Jvm() {}
 

@@ -150,7 +150,7 @@ final class TransactionDriver {
     private void applyStep(TransactionTable.Entry entry, Step step) {
         Phase before = entry.role().phase();
         CoordinatorRole next = step.next();
-        entry.setRole(next);
+        entry.setRole(next, context.now());
         step.append().forEach(pipeline::add);
         step.send().forEach(message -> outbox.add(next, message));
         protocols.of(next.id().protocol()).sendRequests(next.id(), step.ask());

@@ -51,6 +51,7 @@ final class TransactionTable implements LeaderTable {
         private final Transaction.Description description;
         private volatile CoordinatorRole role;
         private volatile Map<String, Transaction.DeliveryStatus> deliveryStatuses = Map.of();
+        private volatile long abortedAt;
         private volatile long completedAt;
         private final List<Request.OfTransaction> deferred = new ArrayList<>(0);
         private volatile @Nullable CompletableFuture<LeaderAnswer> beginResponse;
@@ -70,7 +71,10 @@ final class TransactionTable implements LeaderTable {
             return role;
         }
 
-        void setRole(CoordinatorRole next) {
+        void setRole(CoordinatorRole next, long now) {
+            if (abortedAt == 0 && next.outcome() == Outcome.ABORTED) {
+                abortedAt = now;
+            }
             role = next;
         }
 
@@ -78,8 +82,14 @@ final class TransactionTable implements LeaderTable {
             return description;
         }
 
+        /** Returns the decision time, or 0. The role has none for most aborts, because they are not logged with one. */
+        long decidedAt() {
+            long logged = role.decidedAt();
+            return logged != 0 ? logged : abortedAt;
+        }
+
         Transaction toView() {
-            return Transaction.of(role, description, deliveryStatuses, completedAt);
+            return Transaction.of(role, description, deliveryStatuses, decidedAt(), completedAt);
         }
 
         /** Returns the events that this leader has recorded for the transaction. */

@@ -61,11 +61,13 @@ class CommandLineIT {
                 "--assent.node.data-dir=" + directory.resolve("data"));
 
         try (ServerGroup servers = new ServerGroup(directory)) {
-            servers.start(new Server("node", url, command, directory));
+            Server node = new Server("node", url, command, directory);
+            servers.start(node);
             servers.awaitReady();
 
             assertThat(PlainHttp.post(url + "/v1/transactions", "{}").statusCode())
                     .isEqualTo(201);
+            assertThat(node.log()).content().doesNotContain("sun.misc.Unsafe");
         }
     }
 }

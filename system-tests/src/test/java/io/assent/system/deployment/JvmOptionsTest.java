@@ -47,6 +47,7 @@ class JvmOptionsTest {
         assertThat(optionsIn(OPTIONS))
                 .extracting(option -> option.replaceAll("^-XX:[+-]?|=.*", ""))
                 .isSubsetOf(
+                        "-Dsun.misc.unsafe.memory.access",
                         "ExitOnOutOfMemoryError",
                         "FreqInlineSize",
                         "InitialRAMPercentage",
