@@ -185,6 +185,7 @@ final class AppendPipeline {
             case LogRecord.Acceptors r -> 64 + 128 * r.acceptors().size();
             case LogRecord.Holders r -> 64 + 80 * r.replicas().size();
             case LogRecord.Version r -> 64;
+            case LogRecord.Settled r -> 64;
         };
     }
 

@@ -99,7 +99,9 @@ final class ResponseWaiters {
 
     private static boolean isSatisfied(TransactionTable.Entry entry, Group.Await await) {
         return switch (entry.role().phase()) {
-            case COMMITTED, RECORDING, ABORTING, ABORTED, EXPIRED -> true;
+            case COMMITTED, RECORDING, ABORTING, ABORTED -> true;
+            // Acceptors forget a transaction long before the log does (Q9), so the caller must retry and read the log.
+            case EXPIRED -> !entry.role().id().protocol().asksAcceptors();
             case COMMITTING -> await == Group.Await.DECISION;
             case ADOPTING, ACTIVE, PREPARING, PRE_COMMITTING, DECIDING, DELEGATING, DELEGATED -> false;
             case ABORT_DISPATCHED, DROPPED, DEPOSED -> false;

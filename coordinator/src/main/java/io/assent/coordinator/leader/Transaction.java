@@ -143,7 +143,8 @@ public record Transaction(
             case COMMITTING -> State.COMMITTING;
             case COMMITTED -> State.COMMITTED;
             case ABORT_DISPATCHED, ABORTING -> State.ABORTING;
-            case ABORTED, EXPIRED, DROPPED, DEPOSED -> State.ABORTED;
+            case ABORTED, DROPPED -> State.ABORTED;
+            case EXPIRED, DEPOSED -> State.PREPARING; // Another leader may have committed the transaction.
         };
     }
 

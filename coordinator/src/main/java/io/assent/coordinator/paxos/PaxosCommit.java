@@ -18,18 +18,19 @@ import io.assent.protocol.paxoscommit.Ballot;
 import io.assent.protocol.paxoscommit.ForgetFence;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator.Place;
+import io.assent.protocol.paxoscommit.Settlement;
+import io.assent.protocol.state.AcceptorLists;
+import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.OpenTransaction;
-import io.assent.protocol.state.TransactionStatus;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Implements PAXOS_COMMIT for the leader of one term. Sends the roles' requests to the acceptors, recovers transactions
- * that earlier leaders left unfinished, and seals a range at the acceptors before the retention horizon passes it.
+ * that earlier leaders left unfinished, advances the floor, and seals a range at the acceptors before the floor or the retention horizon passes it.
  */
 public final class PaxosCommit implements CommitProtocol {
 
@@ -45,6 +46,7 @@ public final class PaxosCommit implements CommitProtocol {
     private final Acceptors acceptors;
     private final AcceptorRegistry registry;
     private final AcceptorCalls calls;
+    private final Settlement settlement;
     private final ForgetFence fence;
     private long nextSearchAt;
 
@@ -54,10 +56,20 @@ public final class PaxosCommit implements CommitProtocol {
         this.acceptors = acceptors;
         registry = new AcceptorRegistry(leader, acceptors);
         calls = new AcceptorCalls(leader, registry, this::handleReply);
+        settlement = new Settlement(leader.table().term(), this::state);
         fence = new ForgetFence(
-                leader.table(), () -> leader.log().state(), registry, this::recoverUnderSeal, SEAL_TIMEOUT_MILLIS);
+                leader.table(),
+                this::state,
+                registry,
+                settlement::isUndecided,
+                this::recoverUnderSeal,
+                SEAL_TIMEOUT_MILLIS);
         nextSearchAt = leader.now();
         acceptors.listen((acceptorId, votes) -> leader.execute(() -> handleReportedVotes(acceptorId, votes)));
+    }
+
+    private GroupState state() {
+        return leader.log().state();
     }
 
     @Override
@@ -75,6 +87,7 @@ public final class PaxosCommit implements CommitProtocol {
 
     @Override
     public Step begin(Origin origin) {
+        settlement.begun(origin.id());
         return PaxosCommitCoordinator.begin(origin, Objects.requireNonNull(findPlace(origin.id())));
     }
 
@@ -89,14 +102,12 @@ public final class PaxosCommit implements CommitProtocol {
                 open, origin, new Place(list, list.acceptors().getFirst().id()));
     }
 
-    /** Recovers a transaction by a ballot if an earlier leader may have begun it and the log has no record (Q4). */
+    /** Recovers a transaction by a ballot if an earlier leader may have begun it and the log does not determine its outcome (Q4, Q10). */
     @Override
     public @Nullable Step recover(Origin origin) {
         TransactionId id = origin.id();
-        boolean unrecorded = id.birthTerm() < leader.table().term()
-                && leader.log().state().read(id) instanceof TransactionStatus.Absent absent
-                && !absent.neverBorn();
-        Place place = unrecorded ? findPlace(id) : null;
+        boolean undecided = id.birthTerm() < leader.table().term() && settlement.isUndecided(id);
+        Place place = undecided ? findPlace(id) : null;
         return place == null ? null : PaxosCommitCoordinator.recover(origin, place);
     }
 
@@ -134,24 +145,28 @@ public final class PaxosCommit implements CommitProtocol {
     // Periodic work
 
     /**
-     * Runs retries, sealing and the periodic search for unfinished transactions. The search is skipped in a group that
-     * has never used this protocol.
+     * Runs retries, sealing, the periodic search for unfinished transactions and the advance of the floor. The last two
+     * are skipped in a group that has never used this protocol.
      */
     @Override
     public long runDueTasks(long now) {
         registry.resumeWaiting();
-        SortedMap<Long, AcceptorList> lists = leader.log().state().acceptors().all();
-        if (!lists.isEmpty() && now >= nextSearchAt) {
+        AcceptorLists lists = state().acceptors();
+        boolean used = !lists.all().isEmpty();
+        if (used && now >= nextSearchAt) {
             nextSearchAt = now + SEARCH_INTERVAL_MILLIS;
             registry.refresh();
             // The leader must recover transactions of earlier terms that acceptors hold as not yet learned (1.3).
-            lists.headMap(leader.table().term()).values().stream()
-                    .flatMap(list -> list.acceptors().stream())
+            lists.above(state().floor()).entrySet().stream()
+                    .filter(list -> list.getKey() < leader.table().term())
+                    .flatMap(list -> list.getValue().acceptors().stream())
                     .distinct()
                     .forEach(acceptor -> search(acceptor, null));
+            settlement.nextTarget(leader.table().ids()).ifPresent(target -> fence.sealUpTo(target, now));
         }
         fence.work(now);
-        return Math.min(lists.isEmpty() ? Long.MAX_VALUE : nextSearchAt, calls.sendDue(now));
+        settlement.settle(fence.sealed(), leader.table().ids()).ifPresent(leader::append);
+        return Math.min(used ? nextSearchAt : Long.MAX_VALUE, calls.sendDue(now));
     }
 
     private void search(AcceptorList.Entry acceptor, @Nullable TransactionId after) {

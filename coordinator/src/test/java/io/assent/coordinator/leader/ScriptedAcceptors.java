@@ -1,6 +1,7 @@
 package io.assent.coordinator.leader;
 
 import io.assent.coordinator.paxos.Acceptors;
+import io.assent.coordinator.paxos.storage.AcceptorStore;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.paxoscommit.Acceptor;
@@ -22,6 +23,9 @@ final class ScriptedAcceptors implements Acceptors {
     static final AcceptorList THREE = list(1, 2, 3);
 
     final Map<AcceptorId, Acceptor> all = new HashMap<>();
+    /** Acceptors with files, which a test may list in place of the three in memory. */
+    final Map<AcceptorId, AcceptorStore> stores = new HashMap<>();
+
     final List<AcceptorRequest> asked = new ArrayList<>();
     final List<AcceptorId> silent = new ArrayList<>();
     AcceptorId self = id(1);
@@ -51,6 +55,9 @@ final class ScriptedAcceptors implements Acceptors {
 
     /** What one of them says; it is done, and applied, whoever asks. */
     AcceptorReply tell(AcceptorId to, AcceptorRequest request) {
+        if (stores.containsKey(to)) {
+            return stores.get(to).submit(request).join();
+        }
         Acceptor acceptor = all.get(to);
         if (acceptor == null) {
             return new AcceptorReply.Misaddressed(id(1));

@@ -205,8 +205,8 @@ public final class Acceptor {
     }
 
     /**
-     * Advances the horizon. Transactions that are not LEARNED are kept for an operator to inspect, although requests
-     * for them are now rejected (Q6).
+     * Advances the horizon, which is the floor of the acceptor's replica. Transactions that are not LEARNED are kept
+     * until the replica releases them, although requests for them are now rejected (Q6).
      */
     private void forget(long incarnation, Horizon newHorizon) {
         Horizon horizon = newHorizon.compareTo(horizon(incarnation)) > 0 ? newHorizon : horizon(incarnation);
@@ -248,6 +248,11 @@ public final class Acceptor {
     /** Returns whether the transaction is at or below the horizon of its incarnation. */
     public boolean isForgotten(TransactionId id) {
         return horizon(id.incarnation()).covers(id);
+    }
+
+    /** Returns whether a transaction that is not LEARNED sorts at or before the given one. */
+    public boolean holdsAnyUpTo(TransactionId id) {
+        return unlearned.floorKey(id) != null;
     }
 
     /** Returns the number of transactions that have a vote, promise or accepted value and are not LEARNED yet. */

@@ -54,9 +54,9 @@ public sealed interface AcceptorReply extends ReplicaRequest.Answer {
          * protocol violation and requires an alert.
          */
         CONTRADICTION,
-        /** The transaction is covered by a seal that precedes a FORGET, so no new ballot can start. */
+        /** The transaction is covered by a seal that precedes a FORGET or SETTLED, so no new ballot can start. */
         SEALED,
-        /** The transaction is finished and forgotten. Its outcome is reported as EXPIRED. */
+        /** The transaction is at or below the floor. Only the log can tell whether its outcome is still retained. */
         FORGOTTEN,
         /** The outcome is in the group's log, where every leader can read it. No ballot is needed. */
         LEARNED

@@ -52,14 +52,13 @@ public sealed interface AcceptorRequest {
     }
 
     /**
-     * Notifies the acceptor that its own replica has applied the transaction's LEARNED record. It must be sent when the
-     * record is applied, and again if an {@link AcceptorReply.Sealed} reply lists a transaction whose outcome is
-     * already in the applied state.
+     * Notifies the acceptor that its own replica has applied the transaction's LEARNED record, or a floor that covers
+     * the transaction. No leader needs the acceptor's votes and promises for it any more.
      */
     record Learned(TransactionId transaction) implements OfTransaction {}
 
     /**
-     * Seals a range of transactions before a FORGET (Q6).
+     * Seals a range of transactions before a FORGET (Q6) or SETTLED (Q9).
      *
      * <p>A seal is a promise for every transaction born between a term and a horizon, whether or not the acceptor has
      * seen it. In that range, the acceptor then rejects votes and promises no other ballot. Only the proposer of this
@@ -122,7 +121,7 @@ public sealed interface AcceptorRequest {
         }
     }
 
-    /** Notifies the acceptor that its own replica has applied a FORGET, so everything up to the horizon is finished. */
+    /** Notifies the acceptor that its own replica has applied a FORGET or SETTLED, so everything up to the given position is decided. */
     record Forget(long incarnation, Horizon horizon) implements AcceptorRequest {}
 
     /**

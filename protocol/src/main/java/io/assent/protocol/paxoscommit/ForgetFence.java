@@ -7,20 +7,20 @@ import io.assent.protocol.coordinator.LeaderTable;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
-import io.assent.protocol.state.TransactionStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals the acceptors on behalf of one leader before the horizon advances over PAXOS_COMMIT transactions (Q6).
+ * Seals the acceptors on behalf of one leader before the horizon (Q6) or the floor (Q9) advances over PAXOS_COMMIT transactions.
  *
- * <p>A majority of each acceptor list must seal the range up to the new horizon. Every transaction that they report and
+ * <p>A majority of each acceptor list must seal the range up to the new position. Every transaction that they report and
  * whose outcome is not in the log must then be recovered. Querying the acceptors without sealing is not enough, because
  * they could accept more votes afterwards. A leader that is blocked by an earlier leader's seal seals the range again
  * with a higher ballot.
@@ -32,6 +32,7 @@ public final class ForgetFence {
     private final LeaderTable table;
     private final Supplier<GroupState> state;
     private final AcceptorAccess access;
+    private final Predicate<TransactionId> undecided;
     private final Recover recover;
     private final long sealTimeoutMillis;
     private Horizon sealed = Horizon.NONE;
@@ -78,6 +79,7 @@ public final class ForgetFence {
      *
      * @param table the leader's transactions and term
      * @param state supplies the applied state of the leader's replica
+     * @param undecided whether a transaction still needs a ballot; see {@link Settlement#isUndecided}
      * @param sealTimeoutMillis the time after which an incomplete seal is retried with a higher ballot, since a reply
      *     may have been lost
      */
@@ -85,17 +87,19 @@ public final class ForgetFence {
             LeaderTable table,
             Supplier<GroupState> state,
             AcceptorAccess access,
+            Predicate<TransactionId> undecided,
             Recover recover,
             long sealTimeoutMillis) {
         this.table = table;
         this.state = state;
         this.access = access;
+        this.undecided = undecided;
         this.recover = recover;
         this.sealTimeoutMillis = sealTimeoutMillis;
     }
 
     /**
-     * Returns the position up to which a majority of every list is sealed and all reported transactions are finished.
+     * Returns the position up to which a majority of every list is sealed and all reported transactions are LEARNED.
      */
     public Horizon sealed() {
         return sealed;
@@ -103,30 +107,38 @@ public final class ForgetFence {
 
     /** Returns how far the horizon may advance towards {@code wanted} now, and starts sealing if that is required. */
     public Horizon allow(Horizon wanted, long now) {
-        if (wanted.compareTo(state.get().horizon()) <= 0 || rangesUpTo(wanted).isEmpty()) {
+        Horizon floor = state.get().floor();
+        if (wanted.compareTo(floor) <= 0 || rangesUpTo(wanted).isEmpty()) {
             return wanted;
         }
-        if (wanted.compareTo(sealed) > 0) {
-            seal(wanted, now);
+        sealUpTo(wanted, now);
+        if (wanted.compareTo(sealed) <= 0) {
+            return wanted;
         }
-        return wanted.compareTo(sealed) <= 0
-                ? wanted
-                : sealed.compareTo(state.get().horizon()) > 0
-                        ? sealed
-                        : state.get().horizon();
+        // The stored outcomes and the participants expect the horizon to be a birth.
+        Horizon reached = Horizon.max(sealed, floor);
+        return reached.isEndOfTerm() ? state.get().horizon() : reached;
+    }
+
+    /** Starts sealing up to the target, unless it is sealed already or another seal is in progress. */
+    public void sealUpTo(Horizon target, long now) {
+        if (target.compareTo(sealed) > 0) {
+            seal(target, now);
+        }
     }
 
     /** Schedules a new seal, because an existing seal blocks the recovery of the given transaction. */
     public void isInTheWay(TransactionId id) {
-        Horizon birth = Horizon.of(id);
-        resealUpTo = birth.compareTo(resealUpTo) > 0 ? birth : resealUpTo;
+        if (undecided.test(id)) {
+            resealUpTo = Horizon.max(resealUpTo, Horizon.of(id));
+        }
     }
 
     /** Completes the current seal if it is finished, and starts a seal that {@link #isInTheWay} has scheduled. */
     public void work(long now) {
         SealAttempt running = currentAttempt;
         if (running != null && isComplete(running)) {
-            sealed = running.target().compareTo(sealed) > 0 ? running.target() : sealed;
+            sealed = Horizon.max(sealed, running.target());
             currentAttempt = null;
         }
         if (!resealUpTo.equals(Horizon.NONE) && seal(resealUpTo, now)) {
@@ -136,9 +148,7 @@ public final class ForgetFence {
 
     private boolean isComplete(SealAttempt running) {
         return running.ranges().stream().allMatch(Range::isSealed)
-                && running.reported().stream()
-                        .noneMatch(
-                                id -> table.contains(id) || state.get().read(id) instanceof TransactionStatus.Absent);
+                && running.reported().stream().noneMatch(undecided);
     }
 
     /**
@@ -157,13 +167,17 @@ public final class ForgetFence {
         return true;
     }
 
-    /** Splits the terms up to the target by acceptor list, because ballots of different lists are not comparable. */
+    /**
+     * Splits the terms between the floor and the target by acceptor list, because ballots of different lists are not
+     * comparable.
+     */
     private List<Range> rangesUpTo(Horizon target) {
         List<Range> ranges = new ArrayList<>();
+        GroupState current = state.get();
         for (Map.Entry<Long, AcceptorList> entry :
-                state.get().acceptors().all().headMap(target.term() + 1).entrySet()) {
-            if (entry.getKey() < state.get().horizon().term()) {
-                continue; // All transactions of this term are forgotten.
+                current.acceptors().above(current.floor()).entrySet()) {
+            if (entry.getKey() > target.term()) {
+                break;
             }
             Horizon to = target;
             Range last = ranges.isEmpty() ? null : ranges.getLast();
@@ -174,10 +188,7 @@ public final class ForgetFence {
                 ranges.set(
                         ranges.size() - 1,
                         new Range(
-                                last.acceptors(),
-                                last.fromTerm(),
-                                new Horizon(entry.getKey() - 1, Long.MAX_VALUE),
-                                last.sealedBy()));
+                                last.acceptors(), last.fromTerm(), Horizon.endOf(entry.getKey() - 1), last.sealedBy()));
             }
             ranges.add(new Range(entry.getValue(), entry.getKey(), to, new TreeSet<>()));
         }
@@ -214,7 +225,7 @@ public final class ForgetFence {
             // ballots.
             table.ids().stream().filter(range::covers).forEach(found::add);
             for (TransactionId id : found) {
-                if (attempt.reported().add(id)) {
+                if (undecided.test(id) && attempt.reported().add(id)) {
                     recover.recover(id, report.seal().ballot());
                 }
             }

@@ -27,6 +27,11 @@ public final class AcceptorLists {
         return Collections.unmodifiableSortedMap(byTerm);
     }
 
+    /** Returns a live view of the lists of the terms that may have transactions above the given position. */
+    public SortedMap<Long, AcceptorList> above(Horizon position) {
+        return Collections.unmodifiableSortedMap(byTerm.tailMap(position.term(), !position.isEndOfTerm()));
+    }
+
     /** Stores the list for a term, unless the term already has one. */
     void put(long term, AcceptorList acceptors) {
         byTerm.putIfAbsent(term, acceptors);

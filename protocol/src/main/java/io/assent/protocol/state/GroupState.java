@@ -1,6 +1,7 @@
 package io.assent.protocol.state;
 
 import io.assent.protocol.IncarnationKey;
+import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import java.lang.invoke.VarHandle;
@@ -43,6 +44,7 @@ public class GroupState {
     private volatile LogRecord.@Nullable Founded founded;
     private volatile List<EarlierIncarnation> earlier = List.of();
     private volatile Horizon horizon = Horizon.NONE;
+    private volatile Horizon settled = Horizon.NONE;
     private volatile long lastTerm;
     private volatile int version = ClusterVersion.ORIGINAL;
 
@@ -90,6 +92,14 @@ public class GroupState {
     /** Returns the horizon. All transactions born at or before it have been forgotten. */
     public Horizon horizon() {
         return horizon;
+    }
+
+    /**
+     * Returns the floor, which is never below the horizon. Acceptors no longer need the transactions born at or before
+     * it (Q9).
+     */
+    public Horizon floor() {
+        return Horizon.max(settled, horizon);
     }
 
     /** Returns a live view of the unfinished transactions, oldest first. */
@@ -195,6 +205,8 @@ public class GroupState {
      * the processor may move plain reads past a later volatile read.
      */
     private TransactionStatus lookUp(TransactionId id, long term) {
+        // Like the term, the floor proves something only about a lookup that follows it (U6).
+        boolean belowFloor = id.protocol().asksAcceptors() && settled.covers(id);
         OpenTransaction transaction = open(id);
         if (transaction != null) {
             return new TransactionStatus.Open(transaction);
@@ -208,7 +220,7 @@ public class GroupState {
         VarHandle.acquireFence();
         return horizon.covers(id)
                 ? new TransactionStatus.Expired()
-                : new TransactionStatus.Absent(term, !mayHaveBegun && term > id.birthTerm());
+                : new TransactionStatus.Absent(term, belowFloor || !mayHaveBegun && term > id.birthTerm());
     }
 
     /** Advances the last applied term. Call it directly for an entry that contains no records. */
@@ -258,6 +270,10 @@ public class GroupState {
                 version = Math.max(version, r.version());
                 yield Known.APPLIED;
             }
+            case LogRecord.Settled r -> {
+                settled = Horizon.max(settled, r.floor());
+                yield Known.APPLIED;
+            }
             case LogRecord.OfTransaction r -> applyToTransaction(r, entryTerm);
         };
         advance(entryTerm);
@@ -275,6 +291,7 @@ public class GroupState {
         acceptors.clear();
         marks.clear();
         horizon = Horizon.NONE;
+        settled = Horizon.NONE;
         return Known.APPLIED;
     }
 
@@ -302,6 +319,7 @@ public class GroupState {
                 .toList();
         transactions.dropUndecided();
         acceptors.clear();
+        settled = Horizon.NONE;
         founded = next;
     }
 
@@ -310,6 +328,14 @@ public class GroupState {
         boolean known = isOfThisIncarnation(id) || mayBeFromBackup(id) && transactions.contains(id);
         if (!known || horizon.covers(id)) {
             return Known.EXPIRED;
+        }
+        if (record instanceof LogRecord.Learned learned
+                && learned.outcome() == Outcome.COMMITTED
+                && id.protocol().asksAcceptors()
+                && settled.covers(id)
+                && !transactions.contains(id)) {
+            throw new IllegalStateException("Conflicting outcomes for transaction " + id + ": the floor " + settled
+                    + " implies ABORTED, but a LEARNED record reports COMMITTED");
         }
         return transactions.apply(record, entryTerm, founded);
     }
@@ -334,6 +360,11 @@ public class GroupState {
 
     RetainedFacts facts() {
         return transactions.facts();
+    }
+
+    /** Sets the floor of a state that {@link GroupStateCodec} is reading. */
+    void restoreFloor(Horizon floor) {
+        settled = floor;
     }
 
     /** Populates an empty state from a snapshot that {@link GroupStateCodec} has read. */

@@ -30,7 +30,7 @@ public final class GroupStateCodec {
     /** The last format of cluster version 0, which adds the earlier incarnations. */
     private static final int FORMAT_WITHOUT_VERSION = 3;
 
-    /** The format of every later cluster version. It adds the version. */
+    /** The format of every later cluster version. It adds the version and the floor. */
     private static final int LATEST_FORMAT = 4;
 
     private GroupStateCodec() {}
@@ -87,6 +87,7 @@ public final class GroupStateCodec {
         }
         if (format == LATEST_FORMAT) {
             out.writeShort(state.version());
+            RecordFields.writeHorizon(out, state.floor());
         }
     }
 
@@ -144,6 +145,9 @@ public final class GroupStateCodec {
         int version = format < LATEST_FORMAT
                 ? ClusterVersion.ORIGINAL
                 : ClusterVersion.requireSupported(in.readUnsignedShort());
+        if (format == LATEST_FORMAT) {
+            state.restoreFloor(RecordFields.readHorizon(in));
+        }
         state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, acceptors, holders, version));
         return state;
     }

@@ -158,6 +158,14 @@ public sealed interface LogRecord {
     record Version(int version) implements LogRecord {}
 
     /**
+     * Advances the floor (Q9). Every PAXOS_COMMIT transaction born at or before it either has its outcome in the log or
+     * can never commit, so the acceptors no longer need it. Requires {@link ClusterVersion#RETENTION}.
+     *
+     * @param floor the new floor; ignored unless it is above the current one
+     */
+    record Settled(Horizon floor) implements LogRecord {}
+
+    /**
      * Advances the horizon. All transactions born at or before it are finished and are removed from the state.
      *
      * @param horizon the new horizon; ignored unless it is above the current one

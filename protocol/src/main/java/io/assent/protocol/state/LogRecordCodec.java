@@ -87,6 +87,10 @@ public final class LogRecordCodec {
                 out.writeByte(15);
                 out.writeShort(r.version());
             }
+            case LogRecord.Settled r -> {
+                out.writeByte(16);
+                RecordFields.writeHorizon(out, r.floor());
+            }
         }
     }
 
@@ -163,6 +167,7 @@ public final class LogRecordCodec {
             case 13 -> new LogRecord.Acceptors(readAcceptors(in));
             case 14 -> new LogRecord.Holders(RecordFields.readAll(in, DataInput::readUTF));
             case 15 -> new LogRecord.Version(ClusterVersion.requireSupported(in.readUnsignedShort()));
+            case 16 -> new LogRecord.Settled(RecordFields.readHorizon(in));
             default ->
                 throw new IllegalArgumentException(
                         "The log contains a record of unknown kind " + kind + ": run a newer version");

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the outcome of a transaction according to rules U1 to U5.
+ * Determines the outcome of a transaction according to rules U1 to U6.
  *
  * <p>An unknown transaction is presumed aborted only when it provably can never commit. A read needs no leader, no
  * lease and no event loop: it is safe on any thread and on any replica, however stale.
@@ -111,8 +111,9 @@ public final class OutcomeReader {
                         : Answer.aborted(null);
             case TransactionStatus.Expired expired -> Answer.of(Status.EXPIRED);
             case TransactionStatus.Absent absent -> {
-                if (id.protocol().asksAcceptors() ? absent.neverBorn() : absent.lastTerm() > id.birthTerm()) {
-                    yield Answer.aborted(AbortReason.Code.COORDINATOR_LOST);
+                boolean termEnded = absent.lastTerm() > id.birthTerm();
+                if (id.protocol().asksAcceptors() ? absent.cannotCommit() : termEnded) {
+                    yield Answer.aborted(termEnded ? AbortReason.Code.COORDINATOR_LOST : AbortReason.Code.PRESUMED);
                 }
                 if (!birthLeader || inTable) {
                     yield Answer.of(Status.PENDING);

@@ -16,10 +16,10 @@ public sealed interface TransactionStatus {
      * The replica has no record of the transaction.
      *
      * @param lastTerm the term of the last applied entry, read before the lookup
-     * @param neverBorn whether the id is for a PAXOS_COMMIT transaction whose birth term ended without an acceptor
-     *     list, which proves that the transaction never began
+     * @param cannotCommit whether the id is for a PAXOS_COMMIT transaction that provably never commits, because it is
+     *     at or below the floor (U6) or its birth term ended without an acceptor list
      */
-    record Absent(long lastTerm, boolean neverBorn) implements TransactionStatus {}
+    record Absent(long lastTerm, boolean cannotCommit) implements TransactionStatus {}
 
     /** The transaction is at or below the horizon, or belongs to another incarnation. Nothing may be concluded. */
     record Expired() implements TransactionStatus {}

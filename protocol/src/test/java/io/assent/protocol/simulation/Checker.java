@@ -144,6 +144,7 @@ final class Checker {
             case LogRecord.Acceptors r -> {}
             case LogRecord.Holders r -> {}
             case LogRecord.Version r -> {}
+            case LogRecord.Settled r -> settled(state, r.floor());
             case LogRecord.Founded r -> {}
         }
     }
@@ -193,6 +194,7 @@ final class Checker {
 
     private void chosen(TransactionTruth truth, Tally tally) {
         Outcome outcome = tally.outcome();
+        require(outcome == null || !truth.ruledOut, "I22", truth, "an outcome was chosen below the floor");
         if (outcome == Outcome.ABORTED && !truth.aborted) {
             aborted(truth);
         }
@@ -267,6 +269,18 @@ final class Checker {
         } else if (result == Known.ABORTED && outcome == Outcome.ABORTED) {
             require(!branch.committed, "I1", truth, "one-phase abort noted, and it committed");
             aborted(truth);
+        }
+    }
+
+    /** From now on, every replica may report ABORTED for a transaction at or below the floor that it does not find. */
+    private void settled(GroupState state, Horizon floor) {
+        for (TransactionId id : born) {
+            if (id.protocol().asksAcceptors()
+                    && floor.covers(id)
+                    && state.read(id) instanceof TransactionStatus.Absent) {
+                truth(id).ruledOut = true;
+                require(!truth(id).committed && !truth(id).aborted, "I22", truth(id), "settled before it was learned");
+            }
         }
     }
 

@@ -14,9 +14,11 @@ import io.assent.protocol.paxoscommit.Ballot;
 import io.assent.protocol.paxoscommit.ForgetFence;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator.Place;
+import io.assent.protocol.paxoscommit.Settlement;
 import io.assent.protocol.simulation.LeaderProcess.Entry;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.Horizon;
-import io.assent.protocol.state.TransactionStatus;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -31,7 +33,9 @@ final class Consultations {
     private final CoordinatorNode node;
     private final Simulation world;
     private final Scheduler scheduler;
+    private final Settlement settlement;
     private final ForgetFence fence;
+    private Horizon target = Horizon.NONE;
     private Horizon sealed = Horizon.NONE;
     private boolean reported;
 
@@ -40,7 +44,47 @@ final class Consultations {
         this.node = node;
         this.world = world;
         this.scheduler = world.scheduler();
-        fence = new ForgetFence(leader, node::state, new OfNode(), this::recoverUnderSeal, SEAL_PATIENCE);
+        settlement = new Settlement(leader.term, node::state);
+        fence = new ForgetFence(
+                leader, node::state, new OfNode(), this::isUndecided, this::recoverUnderSeal, SEAL_PATIENCE);
+    }
+
+    void begun(TransactionId id) {
+        if (id.protocol().asksAcceptors()) {
+            settlement.begun(id);
+        }
+    }
+
+    private boolean isUndecided(TransactionId id) {
+        Entry entry = leader.entry(id);
+        return world.seams().isUndecided(settlement, node.state(), id, entry == null ? null : entry.role());
+    }
+
+    private List<TransactionId> undecided() {
+        return leader.ids().stream().filter(this::isUndecided).toList();
+    }
+
+    /** Chooses the next floor and starts to seal it. */
+    void startSettling() {
+        settle();
+        settlement.nextTarget(undecided()).ifPresent(next -> {
+            target = next;
+            if (world.seams().sealsBeforeSettling()) {
+                fence.sealUpTo(next, scheduler.now());
+            }
+        });
+        settle();
+    }
+
+    /** Writes SETTLED if the seal is complete. A leader checks this after every reply of an acceptor. */
+    private void settle() {
+        if (!leader.isAlive() || node.state().version() < ClusterVersion.RETENTION) {
+            return;
+        }
+        goOnSealing();
+        settlement
+                .settle(world.seams().sealsBeforeSettling() ? fence.sealed() : target, undecided())
+                .ifPresent(leader::append);
     }
 
     /** As far as the horizon may move now, on the way to the one that is wanted. */
@@ -69,6 +113,7 @@ final class Consultations {
             Consultations.this.ask(to.id(), request, reply -> {
                 if (leader.isAlive()) {
                     answer.accept(reply);
+                    settle();
                 }
             });
         }
@@ -138,7 +183,7 @@ final class Consultations {
                 && id.protocol() == Protocol.PAXOS_COMMIT
                 && id.birthTerm() < leader.term
                 && !leader.contains(id)
-                && node.state().read(id) instanceof TransactionStatus.Absent;
+                && isUndecided(id);
         if (!lost) {
             return null;
         }
@@ -180,6 +225,7 @@ final class Consultations {
                 world.trace().moment("a seal is in the way of a ballot");
                 fence.isInTheWay(id);
             }
+            settle();
         }
     }
 }

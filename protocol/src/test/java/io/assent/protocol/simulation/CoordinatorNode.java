@@ -3,14 +3,17 @@ package io.assent.protocol.simulation;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.MemberVote;
 import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.OutcomeReader.Status;
+import io.assent.protocol.state.TransactionStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -114,6 +117,10 @@ final class CoordinatorNode {
                                         + Words.of(facts.get(at)));
                 reached(records.get(i), entry.term());
             }
+            if (records.get(i) instanceof LogRecord.Settled && facts.get(i) == ApplyResult.Known.APPLIED) {
+                noteFloor(state);
+                world.scheduler().after(world.scheduler().between(0, 4_000), "pass the floor", this::passFloor);
+            }
             if (records.get(i) instanceof LogRecord.Learned learned && facts.get(i) instanceof ApplyResult.Known) {
                 AcceptorProcess acceptor = world.acceptor(id());
                 acceptor.receive(acceptor.id(), new AcceptorRequest.Learned(learned.transaction()), reply -> {});
@@ -137,6 +144,38 @@ final class CoordinatorNode {
                     new AcceptorRequest.Forget(founded.incarnation(), state.horizon()),
                     reply -> world.trace().moment("an acceptor has forgotten"));
         }
+    }
+
+    private void noteFloor(GroupState state) {
+        if (state.version() < ClusterVersion.RETENTION) {
+            throw new Violation("Q9", "SETTLED was written before the cluster version was raised");
+        }
+        world.trace().moment("floor moved");
+        if (state.open().stream().anyMatch(open -> state.floor().covers(open.id()))) {
+            world.trace().moment("the floor passed an unfinished transaction");
+        }
+    }
+
+    /** The acceptor drops everything up to the floor, including votes that were never LEARNED. */
+    private void passFloor() {
+        LogRecord.Founded founded = state().founded();
+        if (!replica.up || founded == null) {
+            return;
+        }
+        Horizon floor = state().floor();
+        AcceptorProcess acceptor = world.acceptor(id());
+        acceptor.receive(acceptor.id(), new AcceptorRequest.ListUnlearned(null, 10_000), reply -> {
+            for (TransactionId held : ((AcceptorReply.Unlearned) reply).held()) {
+                if (floor.covers(held)) {
+                    world.trace().moment("an acceptor drops an unlearned transaction below the floor");
+                    acceptor.receive(acceptor.id(), new AcceptorRequest.Learned(held), noted -> {});
+                }
+            }
+            acceptor.receive(
+                    acceptor.id(),
+                    new AcceptorRequest.Forget(founded.incarnation(), floor),
+                    forgotten -> world.trace().moment("an acceptor has dropped what is settled"));
+        });
     }
 
     private void reached(LogRecord record, long term) {
@@ -284,6 +323,10 @@ final class CoordinatorNode {
         }
         if (status == Status.ABORTED && world.isInMinority(this)) {
             world.trace().moment("ABORTED answered on the minority side");
+        }
+        if (id.protocol().asksAcceptors() && state().floor().covers(id) && status != Status.EXPIRED) {
+            boolean absent = state().read(id) instanceof TransactionStatus.Absent;
+            world.trace().moment(status + (absent ? " answered by U6" : " answered below the floor"));
         }
         if (status == Status.EXPIRED) {
             world.trace().moment("EXPIRED answered");

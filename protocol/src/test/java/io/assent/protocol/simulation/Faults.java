@@ -10,11 +10,14 @@ package io.assent.protocol.simulation;
  * @param torn whether what was written and not flushed survives the death of its writer in part, or wholly
  * @param wipe how often an acceptor loses its directory; at most one in a run
  * @param http what happens to business calls and their answers below the initiator
+ * @param upgradeAt when the cluster version is raised, or {@link #NEVER}
  */
-record Faults(double jumps, long farthest, boolean drifting, boolean torn, double wipe, Http http) {
+record Faults(double jumps, long farthest, boolean drifting, boolean torn, double wipe, Http http, long upgradeAt) {
+
+    static final long NEVER = Long.MAX_VALUE;
 
     /** Clocks run alike, of what is not flushed whole records survive, or none, and nobody loses a directory. */
-    static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN);
+    static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN, NEVER);
 
     private static final long STREAM = 0x46_61_75_6c_74_73L;
     private static final long HOUR = 3_600_000;
@@ -55,6 +58,19 @@ record Faults(double jumps, long farthest, boolean drifting, boolean torn, doubl
         boolean torn = chance.chance(0.3);
         boolean wipes = chance.chance(0.4) && mix.paxos() > 0;
         double soon = chance.between(20, 100) / 100.0;
-        return new Faults(jumps ? often : 0, farthest, drifting, torn, wipes ? soon : 0, Http.of(chance));
+        Http http = Http.of(chance);
+        boolean upgrades = chance.chance(0.6) && mix.paxos() > 0;
+        long upgradeAt = chance.chance(0.5) ? 0 : chance.between(500, 5_000);
+        return new Faults(
+                jumps ? often : 0, farthest, drifting, torn, wipes ? soon : 0, http, upgrades ? upgradeAt : NEVER);
+    }
+
+    /** No faults, and a cluster version that is raised at the start. */
+    static Faults upgraded() {
+        return new Faults(0, 0, false, false, 0, Http.PLAIN, 0);
+    }
+
+    boolean upgrades() {
+        return upgradeAt != NEVER;
     }
 }

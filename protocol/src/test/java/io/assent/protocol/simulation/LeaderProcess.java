@@ -234,6 +234,7 @@ final class LeaderProcess implements LeaderTable {
                 scheduler.bits(),
                 founded.key());
         world.checker().issued(id);
+        consultations.begun(id);
         world.trace().line(node.name(), () -> "begins " + world.trace().name(id));
         Origin origin = new Origin(
                 id,

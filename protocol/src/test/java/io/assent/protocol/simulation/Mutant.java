@@ -61,7 +61,7 @@ enum Mutant {
             "P6",
             "a PREPARE of an older term is answered NO, and rolls back what is prepared",
             ParticipantMutants.StalePrepareRollsBack::new,
-            499),
+            1_740),
     M42("P7", "rows of branches go by age", ParticipantMutants.RowsGoByAge::new),
     M43("P8", "a prepared branch gives its connection back", ParticipantMutants.ConnectionGivenBack::new),
     M44("P10", "an error that the application swallowed is not noticed", ParticipantMutants.ErrorSwallowed::new),
@@ -83,12 +83,12 @@ enum Mutant {
             "Q1",
             "an acceptor whose directory was wiped comes back under its old identity",
             PaxosMutants.WipedComesBack::new,
-            950),
+            1_150),
     M66(
             "3.1",
             "a torn end stays, and what is written behind it is not found again",
             PaxosMutants.TornEndStays::new,
-            850),
+            1_930),
     M67(
             "1.9",
             "a new leader waits for the deadline of a clock that was hours ahead",
@@ -112,7 +112,10 @@ enum Mutant {
     M77("L9", "an enlistment is answered before the log has it", EnlistingMutants.EnlistmentToldEarly::new, 430),
     M78("L9", "a branch enlists itself with the calls that it counted", EnlistingMutants.CallsOfItsOwn::new),
     M79("L9", "a service does not enlist what its answer may not name", EnlistingMutants.OthersLeftOut::new),
-    M80("L8", "an answer names the branch though its call has not touched it", EnlistingMutants.UntouchedIsNamed::new);
+    M80("L8", "an answer names the branch though its call has not touched it", EnlistingMutants.UntouchedIsNamed::new),
+    M81("Q9", "the floor advances without a seal", PaxosMutants.SettlesWithoutSealing::new),
+    M82("Q9", "the floor passes an outcome that is not LEARNED yet", PaxosMutants.SettlesBeforeItIsLearned::new),
+    M83("Q10", "a ballot runs at or below the floor", PaxosMutants.BallotBelowTheFloor::new);
 
     private final String rule;
     private final String drops;

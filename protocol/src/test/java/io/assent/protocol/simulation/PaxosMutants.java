@@ -16,6 +16,7 @@ import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.Ballot;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator;
 import io.assent.protocol.paxoscommit.Proposal;
+import io.assent.protocol.paxoscommit.Settlement;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.OutcomeReader.Status;
@@ -145,6 +146,27 @@ final class PaxosMutants {
         @Override
         boolean seals() {
             return false;
+        }
+    }
+
+    static final class SettlesWithoutSealing extends Seams {
+        @Override
+        boolean sealsBeforeSettling() {
+            return false;
+        }
+    }
+
+    static final class SettlesBeforeItIsLearned extends Seams {
+        @Override
+        boolean isUndecided(Settlement settlement, GroupState state, TransactionId id, @Nullable CoordinatorRole role) {
+            return settlement.isUndecided(id) && (role == null || role.outcome() == null);
+        }
+    }
+
+    static final class BallotBelowTheFloor extends Seams {
+        @Override
+        boolean isUndecided(Settlement settlement, GroupState state, TransactionId id, @Nullable CoordinatorRole role) {
+            return isPaxosCommit(id) && state.read(id) instanceof TransactionStatus.Absent;
         }
     }
 

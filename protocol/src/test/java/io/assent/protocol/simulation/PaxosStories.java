@@ -19,6 +19,8 @@ final class PaxosStories {
     private static final String DIRECT = "vote sent to acceptors directly";
     private static final String FORGOTTEN = "an acceptor has forgotten";
 
+    private static final String DROPPED = "an acceptor has dropped what is settled";
+
     private static final int GROUP = 0;
     private static final long RESTART_SOON = 900;
 
@@ -95,7 +97,13 @@ final class PaxosStories {
                             world.trace().at("sealed, and what was reported is learned", () -> voteAgain(world));
                             world.trace().at(FORGOTTEN, () -> voteAgain(world));
                         },
-                        FORGOTTEN));
+                        FORGOTTEN),
+                new Story(
+                        "paxos-commit-settled",
+                        Swarm.story(IntentLog.PREPARE, PAXOS).with(Faults.upgraded()),
+                        new Voters("bank-a", "bank-b"),
+                        world -> world.trace().at(DROPPED, () -> voteAgain(world)),
+                        DROPPED));
     }
 
     private static Story story(String name, Consumer<Simulation> trouble) {

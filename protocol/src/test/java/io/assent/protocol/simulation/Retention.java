@@ -4,10 +4,12 @@ import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.Forgetting;
 import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.simulation.LeaderProcess.Entry;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
+import io.assent.protocol.state.LogRecord;
 
-/** How one leader forgets: now and then it moves the horizon over what is finished and old. */
+/** How one leader forgets: now and then it moves the horizon over what is finished and old, and the floor over what is decided. */
 final class Retention {
 
     private final LeaderProcess leader;
@@ -23,6 +25,25 @@ final class Retention {
     }
 
     void start() {
+        forgetLater();
+        if (world.swarm().faults().upgrades()) {
+            settle();
+        }
+    }
+
+    private void settle() {
+        if (!leader.isAlive()) {
+            return;
+        }
+        scheduler.after(scheduler.between(50, 600), "settle", this::settle);
+        if (node.state().version() < ClusterVersion.RETENTION
+                && scheduler.now() >= world.swarm().faults().upgradeAt()) {
+            leader.append(new LogRecord.Version(ClusterVersion.RETENTION));
+        }
+        leader.consultations().startSettling();
+    }
+
+    private void forgetLater() {
         long pause =
                 scheduler.between(world.swarm().retention() / 6, world.swarm().retention() / 3);
         scheduler.after(pause, "retention", this::forget);
@@ -32,7 +53,7 @@ final class Retention {
         if (!leader.isAlive()) {
             return;
         }
-        start();
+        forgetLater();
         leader.consultations().goOnSealing();
         leader.entries().forEach(this::look);
         GroupState state = node.state();

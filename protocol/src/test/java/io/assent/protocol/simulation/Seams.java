@@ -14,6 +14,7 @@ import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.Ballot;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator.Place;
+import io.assent.protocol.paxoscommit.Settlement;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
@@ -90,6 +91,20 @@ class Seams {
     /** Whether acceptors seal what is to be forgotten. */
     boolean seals() {
         return true;
+    }
+
+    /** Whether acceptors seal what is to be settled. */
+    boolean sealsBeforeSettling() {
+        return true;
+    }
+
+    /**
+     * Whether a transaction holds back the floor and may get a ballot.
+     *
+     * @param role its state in the leader's table, if it is there
+     */
+    boolean isUndecided(Settlement settlement, GroupState state, TransactionId id, @Nullable CoordinatorRole role) {
+        return settlement.isUndecided(id);
     }
 
     Step underSeal(PaxosCommitCoordinator role, Ballot ballot) {

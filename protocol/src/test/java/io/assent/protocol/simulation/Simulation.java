@@ -242,6 +242,13 @@ final class Simulation {
                 return process.name() + " is busy";
             }
         }
+        for (TransactionId id : checker.born()) {
+            if (swarm.faults().upgrades()
+                    && id.protocol().asksAcceptors()
+                    && !first.state().floor().covers(id)) {
+                return "the floor has not passed " + id;
+            }
+        }
         return checker.unfinished();
     }
 

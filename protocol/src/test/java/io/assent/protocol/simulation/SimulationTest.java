@@ -50,7 +50,9 @@ class SimulationTest {
 
     /** What many runs must come across, each at least ten times, or they show little. */
     private static final List<String> SOMETIMES = List.of(
+            "ABORTED answered by U6",
             "ABORTED answered on the minority side",
+            "COMMITTED answered below the floor",
             "DECIDE of a lost leader survived",
             "EXPIRED answered",
             "U1 answered by a leader",
@@ -72,7 +74,9 @@ class SimulationTest {
             "a wall clock jumped forwards",
             "abort asked after commit",
             "all coordinators killed",
+            "an acceptor drops an unlearned transaction below the floor",
             "an acceptor had promised a higher ballot",
+            "an acceptor has dropped what is settled",
             "an acceptor has forgotten",
             "an acceptor's directory was wiped",
             "an acceptor's record survived that was not flushed",
@@ -84,6 +88,7 @@ class SimulationTest {
             "deposed leader answered ABORTED",
             "ended by records of an earlier leader",
             "entries of the log survived that were not flushed",
+            "floor moved",
             "horizon moved",
             "initiator saw two tokens or endpoints",
             "initiator vanished",
@@ -114,6 +119,7 @@ class SimulationTest {
             "take-over of ENROLLED",
             "take-over of ONE_PHASE",
             "the field was missing on a proven path",
+            "the floor passed an unfinished transaction",
             "tombstone found its key held",
             "unit cancelled by a message");
 

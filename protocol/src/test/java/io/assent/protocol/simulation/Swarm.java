@@ -177,6 +177,22 @@ record Swarm(
                 retention);
     }
 
+    Swarm with(Faults others) {
+        return new Swarm(
+                nodes,
+                participants,
+                instances,
+                transactions,
+                intent,
+                wire,
+                trouble,
+                habits,
+                mix,
+                others,
+                timeout,
+                retention);
+    }
+
     private static double some(Scheduler chance, double most, boolean much) {
         return much ? most * chance.between(60, 100) / 100 : some(chance, most);
     }

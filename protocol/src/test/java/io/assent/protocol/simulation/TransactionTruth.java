@@ -34,6 +34,8 @@ final class TransactionTruth {
     boolean acknowledged;
     /** Whether anybody was asked for a vote. */
     boolean asked;
+    /** Whether the floor passed it while the log had no outcome for it. */
+    boolean ruledOut;
     /** What acceptors hold on their disks; null before they hold anything. */
     @Nullable
     Tally tally;

@@ -47,6 +47,11 @@ final class Words {
             case LogRecord.Acceptors r -> "ACCEPTORS";
             case LogRecord.Holders r -> "HOLDERS";
             case LogRecord.Version r -> "VERSION";
+            case LogRecord.Settled r ->
+                "SETTLED up to " + r.floor().term() + "/"
+                        + (r.floor().sequence() == Long.MAX_VALUE
+                                ? "end"
+                                : r.floor().sequence());
             case LogRecord.Enrolled r -> "ENROLL " + world.name(r.transaction()) + " " + names(r.members());
             case LogRecord.Decided r -> "DECIDE " + world.name(r.transaction()) + " " + names(r.members());
             case LogRecord.OnePhase r -> "ONE_PHASE " + world.name(r.transaction()) + " " + names(List.of(r.member()));

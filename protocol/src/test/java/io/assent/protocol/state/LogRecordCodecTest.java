@@ -66,6 +66,8 @@ class LogRecordCodecTest {
                 new LogRecord.HeuristicResolved(T, "a", "olga"),
                 new LogRecord.Holders(List.of("n1", "n2~0123456789")),
                 new LogRecord.Version(ClusterVersion.RETENTION),
+                new LogRecord.Settled(new Horizon(5, 7)),
+                new LogRecord.Settled(Horizon.endOf(0xffff_ffffL)),
                 new LogRecord.Forgotten(
                         new Horizon(0xffff_ffffL, 0xffff_ffffL), new BirthMark(99, new Horizon(0xffff_ffffL, 1))));
     }

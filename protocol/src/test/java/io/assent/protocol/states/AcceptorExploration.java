@@ -1,10 +1,13 @@
 package io.assent.protocol.states;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.Births;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.Acceptor;
+import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.Ballot;
 import io.assent.protocol.paxoscommit.BranchValue;
@@ -60,6 +63,8 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
         ask(world, live, new AcceptorRequest.ListUnlearned(null, 1));
         ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, Horizon.of(ID)));
         ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, ABOVE));
+        // The floor of a later leader, which also removes the bit that marks the transaction as LEARNED.
+        ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, Horizon.endOf(ID.birthTerm())));
         // What was born before it is sealed as high as others may seal.
         ask(world, live, seal(BELOW, BALLOTS.get(BALLOTS.size() - 1)));
     }
@@ -81,6 +86,13 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
         Acceptor.Step step = live.on(SELF, request);
         if (AcceptorWords.isAbout(request, ID)) {
             took(AcceptorWords.arrow(live, ID, request, step));
+        }
+        if (live.isForgotten(ID)
+                && request instanceof AcceptorRequest.OfTransaction
+                && !(request instanceof AcceptorRequest.Learned)) {
+            assertThat(step)
+                    .as("%s at or below the floor (Q9)", request)
+                    .isEqualTo(new Acceptor.Step(null, new AcceptorReply.Rejected(ID, AcceptorReply.Reason.FORGOTTEN)));
         }
         if (step.record() != null) {
             Acceptor next = world.live(live, ID);

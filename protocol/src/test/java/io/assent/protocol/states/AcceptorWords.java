@@ -44,7 +44,7 @@ final class AcceptorWords {
         if (acceptor.isForgotten(id)) {
             return acceptor.kept(id) == null ? "FORGOTTEN" : "FORGOTTEN, not LEARNED";
         }
-        return held(state) + (floor(acceptor, id).isZero() ? "" : ", sealed");
+        return held(state) + (sealBallot(acceptor, id).isZero() ? "" : ", sealed");
     }
 
     private static String held(AcceptorState state) {
@@ -63,15 +63,15 @@ final class AcceptorWords {
         if (reply instanceof AcceptorReply.Misaddressed) {
             return "misaddressed request";
         }
-        Ballot floor = floor(before, id);
+        Ballot sealed = sealBallot(before, id);
         return switch (request) {
             case AcceptorRequest.VoteBundle r -> "votes";
-            case AcceptorRequest.Phase1a r -> "phase 1a" + (r.ballot().equals(floor) ? " with the seal ballot" : "");
-            case AcceptorRequest.Phase2a r -> "phase 2a" + (r.ballot().equals(floor) ? " with the seal ballot" : "");
+            case AcceptorRequest.Phase1a r -> "phase 1a" + (r.ballot().equals(sealed) ? " with the seal ballot" : "");
+            case AcceptorRequest.Phase2a r -> "phase 2a" + (r.ballot().equals(sealed) ? " with the seal ballot" : "");
             case AcceptorRequest.Learned r -> "LEARNED";
             case AcceptorRequest.Seal r -> "seal";
             case AcceptorRequest.ListUnlearned r -> "list";
-            case AcceptorRequest.Forget r -> "horizon";
+            case AcceptorRequest.Forget r -> "floor";
             case AcceptorRequest.TakeRounds r -> "rounds";
         };
     }
@@ -94,15 +94,15 @@ final class AcceptorWords {
     }
 
     /** The ballot that seals promise for the transaction, 0 when none covers it. */
-    private static Ballot floor(Acceptor acceptor, TransactionId id) {
-        Ballot floor = Ballot.ZERO;
+    private static Ballot sealBallot(Acceptor acceptor, TransactionId id) {
+        Ballot sealed = Ballot.ZERO;
         for (AcceptorRecord record : acceptor.groupRecords()) {
             if (record instanceof AcceptorRecord.SealSet set && covers(set.seal(), id)) {
                 Ballot ballot = set.seal().ballot();
-                floor = ballot.isAbove(floor) ? ballot : floor;
+                sealed = ballot.isAbove(sealed) ? ballot : sealed;
             }
         }
-        return floor;
+        return sealed;
     }
 
     private static boolean covers(AcceptorRequest.Seal seal, TransactionId id) {

@@ -73,9 +73,9 @@ enum Role {
                     | VOTED | Votes are accepted at ballot 0. |
                     | ACCEPTED | Values are accepted at a ballot above 0. |
                     | LEARNED | The outcome is in the log, whatever the acceptor held before. |
-                    | FORGOTTEN | The horizon has passed the transaction. |
+                    | FORGOTTEN | The floor has passed the transaction. |
                     | ..., promised | A ballot above the accepted one is promised. The diagram omits this suffix. |
-                    | ..., sealed | A seal that precedes a FORGET covers the transaction. |""";
+                    | ..., sealed | A seal that precedes a FORGET or SETTLED covers the transaction. |""";
         }
         return coordinates()
                 ? "This page shows the states of one transaction at its leader, from begin or takeover until the"

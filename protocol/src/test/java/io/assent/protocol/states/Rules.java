@@ -43,7 +43,7 @@ final class Rules {
         AT_ACCEPTOR.put("votes", List.of("table 3.1", "Q5"));
         AT_ACCEPTOR.put("seal ballot", List.of("Q6"));
         AT_ACCEPTOR.put("seal", List.of("Q6"));
-        AT_ACCEPTOR.put("horizon", List.of("Q6"));
+        AT_ACCEPTOR.put("floor", List.of("Q6", "Q9"));
         AT_ACCEPTOR.put("LEARNED", List.of("Q6"));
         AT_ACCEPTOR.put("", List.of("table 3.1"));
         OF_PARTICIPANT.put("facts FORGOTTEN", List.of("P7"));

@@ -3,6 +3,7 @@ package io.assent.coordinator.paxos.network;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -20,7 +21,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /**
- * Runs the periodic maintenance of this node's acceptors. Informs them of the outcomes and the retention horizon in the
+ * Runs the periodic maintenance of this node's acceptors. Informs them of the outcomes and the floor in the
  * group's log, so that they can discard state.
  */
 @Component
@@ -32,14 +33,16 @@ final class AcceptorMaintenance {
     private static final long TIMEOUT_SECONDS = 30;
 
     private final OwnAcceptors acceptors;
+    private final AcceptorMetrics metrics;
 
-    /** The incarnation seen and the horizon last passed to the acceptor, by group. */
+    /** The incarnation seen and the floor last passed to the acceptor, by group. */
     private final Map<Integer, Progress> progressByGroup = new ConcurrentHashMap<>();
 
-    private record Progress(long incarnation, Horizon horizon) {}
+    private record Progress(long incarnation, Horizon floor) {}
 
-    AcceptorMaintenance(OwnAcceptors acceptors) {
+    AcceptorMaintenance(OwnAcceptors acceptors, AcceptorMetrics metrics) {
         this.acceptors = acceptors;
+        this.metrics = metrics;
     }
 
     /**
@@ -51,7 +54,7 @@ final class AcceptorMaintenance {
         acceptors.openOrVerify();
     }
 
-    /** Passes new outcomes and the current horizon to each open acceptor in turn. */
+    /** Passes new outcomes and the current floor to each open acceptor in turn. */
     @Scheduled(fixedDelay = 5, timeUnit = TimeUnit.SECONDS)
     void syncWithLog() {
         for (OwnAcceptor acceptor : acceptors.all()) {
@@ -64,12 +67,22 @@ final class AcceptorMaintenance {
     private void syncWithLog(OwnAcceptor acceptor) {
         try {
             GroupState state = acceptor.log().state();
-            Horizon horizon = state.horizon();
+            Horizon floor = state.floor();
+            metrics.observeFloor(acceptor.group(), floor, isFloorDue(acceptor, state));
             passOutcomes(acceptor, state);
-            passHorizon(acceptor, state, horizon);
+            passFloor(acceptor, state, floor);
         } catch (CompletionException e) {
             LOG.debug("Failed to pass outcomes to the acceptor, will retry: group={}", acceptor.group(), e);
         }
+    }
+
+    /** Returns whether the group's cluster version has a floor and the acceptor has records above it. */
+    private static boolean isFloorDue(OwnAcceptor acceptor, GroupState state) {
+        TransactionId newest = acceptor.newestTransaction();
+        return state.version() >= ClusterVersion.RETENTION
+                && newest != null
+                && state.isOfThisIncarnation(newest)
+                && !state.floor().covers(newest);
     }
 
     private static <T> T await(CompletableFuture<T> future) {
@@ -77,7 +90,7 @@ final class AcceptorMaintenance {
     }
 
     /**
-     * Marks the acceptor's transactions as learned if the log has their outcome. Stops at the first partial page,
+     * Marks the acceptor's transactions as learned if the log has their outcome or the floor has passed them. Stops at the first partial page,
      * leaving transactions that arrive meanwhile to the next run.
      */
     private static void passOutcomes(OwnAcceptor acceptor, GroupState state) {
@@ -89,11 +102,16 @@ final class AcceptorMaintenance {
                     ? page.held()
                     : List.of();
             await(CompletableFuture.allOf(held.stream()
-                    .filter(id -> isTerminal(state.read(id)))
+                    .filter(id -> isBelowFloor(state, id) || isTerminal(state.read(id)))
                     .map(id -> acceptor.submit(new AcceptorRequest.Learned(id)))
                     .toArray(CompletableFuture[]::new)));
             after = held.isEmpty() ? null : held.getLast();
         } while (held.size() == PAGE_SIZE);
+    }
+
+    /** Covers votes that reached only a minority, which no seal reported and which are never LEARNED. */
+    private static boolean isBelowFloor(GroupState state, TransactionId id) {
+        return state.isOfThisIncarnation(id) && state.floor().covers(id);
     }
 
     private static boolean isTerminal(TransactionStatus status) {
@@ -103,13 +121,13 @@ final class AcceptorMaintenance {
     }
 
     /**
-     * Passes the retention horizon to the acceptor, unless the group has never had acceptors.
+     * Passes the floor to the acceptor, unless the group has never had acceptors.
      *
-     * <p>An acceptor permanently rejects whatever it has forgotten, so the horizon must belong to the right
-     * incarnation. Initializing a group does not set the two atomically, so the horizon is passed only if the previous
+     * <p>An acceptor permanently rejects whatever it has forgotten, so the floor must belong to the right
+     * incarnation. Initializing a group does not set the two atomically, so the floor is passed only if the previous
      * run already saw the same incarnation.
      */
-    private void passHorizon(OwnAcceptor acceptor, GroupState state, Horizon horizon) {
+    private void passFloor(OwnAcceptor acceptor, GroupState state, Horizon floor) {
         LogRecord.Founded founded = state.founded();
         if (founded == null || state.acceptors().all().isEmpty()) {
             return;
@@ -117,9 +135,9 @@ final class AcceptorMaintenance {
         Progress previous = progressByGroup.get(acceptor.group());
         if (previous == null || previous.incarnation() != founded.incarnation()) {
             progressByGroup.put(acceptor.group(), new Progress(founded.incarnation(), Horizon.NONE));
-        } else if (horizon.compareTo(previous.horizon()) > 0) {
-            await(acceptor.submit(new AcceptorRequest.Forget(founded.incarnation(), horizon)));
-            progressByGroup.put(acceptor.group(), new Progress(founded.incarnation(), horizon));
+        } else if (floor.compareTo(previous.floor()) > 0) {
+            await(acceptor.submit(new AcceptorRequest.Forget(founded.incarnation(), floor)));
+            progressByGroup.put(acceptor.group(), new Progress(founded.incarnation(), floor));
         }
     }
 }

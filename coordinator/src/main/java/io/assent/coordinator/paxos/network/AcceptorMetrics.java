@@ -3,13 +3,16 @@ package io.assent.coordinator.paxos.network;
 import io.assent.coordinator.paxos.storage.AcceptorStore;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
+import io.assent.protocol.state.Horizon;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.TimeGauge;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -19,6 +22,10 @@ final class AcceptorMetrics {
 
     private final MeterRegistry meters;
     private final Map<List<String>, Counter> requests = new ConcurrentHashMap<>();
+    private final Map<Integer, FloorLag> floorLags = new ConcurrentHashMap<>();
+
+    /** The last observation of a group's floor, and the time at which it last advanced or had no need to. */
+    private record FloorLag(Horizon floor, long since, long observedAt) {}
 
     AcceptorMetrics(MeterRegistry meters) {
         this.meters = meters;
@@ -31,6 +38,32 @@ final class AcceptorMetrics {
                 .tag("group", Integer.toString(group))
                 .strongReference(true)
                 .register(meters);
+    }
+
+    /**
+     * Updates the gauge that shows a stalled floor. Must not be called concurrently for one group.
+     *
+     * @param floor the floor of the group
+     * @param due whether the floor should advance, because the acceptor has records above it
+     */
+    void observeFloor(int group, Horizon floor, boolean due) {
+        long now = meters.config().clock().monotonicTime();
+        FloorLag before = floorLags.get(group);
+        long since = due && before != null && before.floor().equals(floor) ? before.since() : now;
+        floorLags.put(group, new FloorLag(floor, since, now));
+        if (before == null) {
+            TimeGauge.builder("assent.acceptor.floor.lag", () -> floorLagNanos(group), TimeUnit.NANOSECONDS)
+                    .description(
+                            "Time for which the floor has not advanced although this node's acceptor has records above it")
+                    .tag("group", Integer.toString(group))
+                    .strongReference(true)
+                    .register(meters);
+        }
+    }
+
+    private long floorLagNanos(int group) {
+        FloorLag lag = floorLags.get(group);
+        return lag == null ? 0 : lag.observedAt() - lag.since();
     }
 
     /** Counts a request by kind and result when it completes, and returns a future with the same result. */

@@ -7,6 +7,7 @@ import io.assent.coordinator.paxos.storage.AcceptorStore;
 import io.assent.coordinator.paxos.storage.AcceptorStoreSettings;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import java.util.SortedMap;
@@ -60,6 +61,13 @@ final class OwnAcceptor {
     AcceptorId self() {
         AcceptorStore current = store;
         return current == null ? null : current.self();
+    }
+
+    /** Returns the highest id in the acceptor's records, or null if there is none or the storage is not open. */
+    @Nullable
+    TransactionId newestTransaction() {
+        AcceptorStore current = store;
+        return current == null ? null : current.newestTransaction();
     }
 
     /** Returns whether the acceptor's storage has been created. */

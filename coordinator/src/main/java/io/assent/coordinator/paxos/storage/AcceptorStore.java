@@ -36,9 +36,9 @@ import org.slf4j.LoggerFactory;
  * <p>The store is fail-stop. If a write or an fsync fails, or disk space runs low, all pending and future requests fail
  * and the failure handler is called once. The process should then exit; a new process recovers from the disk.
  *
- * <p>Learned transactions below the retention horizon are removed from memory immediately. Disk space is reclaimed by
- * deleting the oldest segment once all its transactions are below the horizon. Any state in it that is still needed is
- * appended again first.
+ * <p>The acceptor's horizon is the floor of its group. Learned transactions below it are removed from memory
+ * immediately. Disk space is reclaimed by deleting the oldest segment once all its transactions are below the horizon.
+ * Any state in it that is still needed is appended again first.
  */
 public final class AcceptorStore implements AutoCloseable {
 
@@ -64,6 +64,7 @@ public final class AcceptorStore implements AutoCloseable {
     private @Nullable Long horizonIncarnation;
     private long uncheckedBytes;
     private volatile int transactions;
+    private volatile @Nullable TransactionId newestTransaction;
     private volatile boolean closing;
     /** The exception with which requests fail once the writer has stopped, or null while it is running. */
     private volatile @Nullable RuntimeException stopCause;
@@ -161,6 +162,11 @@ public final class AcceptorStore implements AutoCloseable {
         return transactions;
     }
 
+    /** Returns the highest id in the stored records, or null if there is none. May be called on any thread. */
+    public @Nullable TransactionId newestTransaction() {
+        return newestTransaction;
+    }
+
     /** Returns the acceptor's id, by which the group's log and PREPARE messages must refer to it. */
     public AcceptorId self() {
         return acceptor.self();
@@ -252,30 +258,48 @@ public final class AcceptorStore implements AutoCloseable {
 
     private void indexRecord(int segment, AcceptorRecord record) {
         switch (record) {
-            case AcceptorRecord.OfTransaction r ->
+            case AcceptorRecord.OfTransaction r -> {
+                TransactionId id = r.transaction();
                 highestIdsBySegment
                         .computeIfAbsent(segment, it -> new TreeMap<>())
-                        .merge(
-                                r.transaction().incarnation(),
-                                r.transaction(),
-                                (one, other) -> one.compareTo(other) >= 0 ? one : other);
+                        .merge(id.incarnation(), id, AcceptorStore::higher);
+                newestTransaction = higher(newestTransaction, id);
+            }
             case AcceptorRecord.HorizonPassed r -> horizonIncarnation = r.incarnation();
             case AcceptorRecord.SealSet ignored -> {}
             case AcceptorRecord.RoundsUsed ignored -> {}
         }
     }
 
-    /** Rolls the newest segment if it is full, and deletes old segments that the horizon has passed. */
+    private static TransactionId higher(@Nullable TransactionId one, TransactionId other) {
+        return one != null && one.compareTo(other) >= 0 ? one : other;
+    }
+
+    /**
+     * Rolls the newest segment if it is full, and deletes old segments that the horizon has passed. While requests are
+     * waiting, it deletes only one, because the first floor after an upgrade can release a whole day of segments.
+     */
     private void compact() throws IOException {
         if (log.size() >= settings.segmentBytes()) {
             checkFreeSpace(settings, files);
             log.roll(acceptor.groupRecords());
         }
         while (log.oldest() < log.newest() && isBelowHorizon(log.oldest())) {
-            copyLiveState(log.readOldest());
+            if (mayHoldLiveState(log.oldest())) {
+                copyLiveState(log.readOldest());
+            }
             highestIdsBySegment.remove(log.oldest());
             log.deleteOldest();
+            if (!queue.isEmpty()) {
+                return;
+            }
         }
+    }
+
+    /** Returns whether a segment must be read before it is deleted. Reading it delays all requests. */
+    private boolean mayHoldLiveState(int segment) {
+        return highestIdsBySegment.getOrDefault(segment, Map.of()).values().stream()
+                .anyMatch(last -> !acceptor.isForgotten(last) || acceptor.holdsAnyUpTo(last));
     }
 
     /**

@@ -18,9 +18,12 @@ import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.RegistrarValue.Address;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.BirthMark;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import io.assent.transport.Tls;
+import io.micrometer.core.instrument.MockClock;
+import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,7 +50,9 @@ class AcceptorMaintenanceTest {
     private Path data;
 
     private final ScriptedLog log = new ScriptedLog();
-    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    private final MockClock clock = new MockClock();
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
+    private final AcceptorMetrics metrics = new AcceptorMetrics(meters);
     private NodeClient client;
     private OwnAcceptors acceptors;
     private AcceptorMaintenance upkeep;
@@ -76,8 +81,8 @@ class AcceptorMaintenanceTest {
                 (reason, cause) -> {
                     throw new AssertionError(reason, cause);
                 },
-                new AcceptorMetrics(meters));
-        upkeep = new AcceptorMaintenance(acceptors);
+                metrics);
+        upkeep = new AcceptorMaintenance(acceptors, metrics);
         log.isCaughtUp();
         acceptors.start();
         upkeep.checkAcceptors();
@@ -203,6 +208,53 @@ class AcceptorMaintenanceTest {
         assertThat(held()).isEqualTo(1);
         assertThat(ask(new AcceptorRequest.VoteBundle(born(1), J, List.of("a"))))
                 .isEqualTo(new AcceptorReply.Rejected(born(1), AcceptorReply.Reason.FORGOTTEN));
+    }
+
+    @Test
+    @Tag("Q9")
+    void everythingUpToTheFloorIsDroppedWhetherOrNotItWasLearned() {
+        logHasAcceptors();
+        vote(1);
+        vote(2);
+        vote(3);
+        logLearns(1);
+        log.apply(new LogRecord.Settled(Horizon.of(born(2))));
+
+        upkeep.syncWithLog();
+        upkeep.syncWithLog();
+
+        assertThat(unlearned()).containsExactly(born(3));
+        for (TransactionId id : List.of(born(0), born(1), born(2))) {
+            assertThat(ask(new AcceptorRequest.VoteBundle(id, J, List.of("a"))))
+                    .isEqualTo(new AcceptorReply.Rejected(id, AcceptorReply.Reason.FORGOTTEN));
+        }
+    }
+
+    @Test
+    void theLagGrowsOnlyWhileTheFloorStandsBelowTheAcceptorsRecords() {
+        logHasAcceptors();
+        vote(1);
+        vote(2);
+        upkeep.syncWithLog();
+        assertThat(lagAfterAMinute()).as("version 0 has no floor").isZero();
+
+        log.apply(new LogRecord.Version(ClusterVersion.RETENTION));
+        assertThat(lagAfterAMinute()).isEqualTo(60);
+        assertThat(lagAfterAMinute()).isEqualTo(120);
+
+        log.apply(new LogRecord.Settled(Horizon.of(born(1))));
+        assertThat(lagAfterAMinute()).as("advanced").isZero();
+        assertThat(lagAfterAMinute()).isEqualTo(60);
+
+        log.apply(new LogRecord.Settled(Horizon.of(born(2))));
+        upkeep.syncWithLog();
+        assertThat(lagAfterAMinute()).as("idle").isZero();
+    }
+
+    private double lagAfterAMinute() {
+        clock.add(Duration.ofMinutes(1));
+        upkeep.syncWithLog();
+        return meters.get("assent.acceptor.floor.lag").timeGauge().value(TimeUnit.SECONDS);
     }
 
     @Test
