@@ -38,8 +38,10 @@ public final class BranchDrain implements SmartLifecycle {
         this.timeout = timeout;
     }
 
+    /** Accepts branches again after a stop. Spring's test context cache stops a context while others are in use. */
     @Override
     public void start() {
+        branches.endShutdown();
         running = true;
     }
 
