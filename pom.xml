@@ -44,7 +44,9 @@
         <module>transport</module>
         <module>coordinator</module>
         <module>participant-sdk</module>
+        <module>test-support</module>
         <module>sample-bank</module>
+        <module>sample-bank-tests</module>
         <module>demo-runner</module>
         <module>system-tests</module>
         <module>benchmarks</module>
@@ -140,6 +142,11 @@
             <dependency>
                 <groupId>io.assent</groupId>
                 <artifactId>assent-participant-sdk</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.assent</groupId>
+                <artifactId>assent-test</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>

@@ -94,5 +94,24 @@
                 </dependency>
             </dependencies>
         </profile>
+        <profile>
+            <!-- TutorialIT installs the jar of assent-test. This dependency only orders the build. -->
+            <id>system</id>
+            <dependencies>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-test</artifactId>
+                    <version>${project.version}</version>
+                    <type>pom</type>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>*</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
+            </dependencies>
+        </profile>
     </profiles>
 </project>

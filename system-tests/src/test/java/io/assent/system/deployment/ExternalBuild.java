@@ -26,7 +26,7 @@ record ExternalBuild(Path directory, String version) {
 
     private static final Path ROOT = Path.of("..");
 
-    /** Creates a build in the directory and installs the SDK's artifacts in its repository. */
+    /** Creates a build in the directory and installs the SDK and its test support in its repository. */
     static ExternalBuild in(Path directory) throws IOException {
         Path sdk = jar("participant-sdk");
         ExternalBuild build = new ExternalBuild(directory, version(sdk));
@@ -35,6 +35,8 @@ record ExternalBuild(Path directory, String version) {
             build.install("assent-" + module, ".pom", ROOT.resolve(module).resolve("pom.xml"));
             build.install("assent-" + module, ".jar", jar(module));
         }
+        build.install("assent-test", ".pom", ROOT.resolve("test-support/pom.xml"));
+        build.install("assent-test", ".jar", jar("test-support", "assent-test"));
         Files.writeString(
                 directory.resolve("settings.xml"), """
                 <settings>
@@ -52,7 +54,11 @@ record ExternalBuild(Path directory, String version) {
     }
 
     private static Path jar(String module) throws IOException {
-        String name = "assent-" + module + "-[0-9.]+(-SNAPSHOT)?\\.jar";
+        return jar(module, "assent-" + module);
+    }
+
+    private static Path jar(String module, String artifact) throws IOException {
+        String name = artifact + "-[0-9.]+(-SNAPSHOT)?\\.jar";
         try (Stream<Path> files = Files.list(ROOT.resolve(module).resolve("target"))) {
             return files.filter(file -> String.valueOf(file.getFileName()).matches(name))
                     .findFirst()
@@ -84,7 +90,7 @@ record ExternalBuild(Path directory, String version) {
         return URI.create(jar).resolve("../../../../");
     }
 
-    /** Builds the project and returns its jar, which is named after the project. */
+    /** Builds and tests the project, and returns its jar, which is named after the project. */
     Path buildJar(Path project) {
         Path pom = project.resolve("pom.xml");
         assertThat(pom)
@@ -95,6 +101,7 @@ record ExternalBuild(Path directory, String version) {
         Maven.command(
                         // The build is offline, and only this version has been downloaded.
                         "-Dmaven-surefire-plugin.version=" + System.getProperty("assent.test.surefire-version"),
+                        "-DargLine=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -XX:MetaspaceSize=256m",
                         "-s",
                         directory.resolve("settings.xml").toString(),
                         "-f",

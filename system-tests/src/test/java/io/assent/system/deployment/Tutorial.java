@@ -18,6 +18,9 @@ record Tutorial(String markdown) {
 
     private static final Path PAGE = Path.of("..", "docs", "getting-started", "tutorial.md");
 
+    /** The page that adds further tests to the tutorial's stock service. */
+    private static final Path TESTING_PAGE = Path.of("..", "docs", "developing", "testing.md");
+
     private static final Pattern PORT = Pattern.compile("\\b808\\d\\b");
 
     /** A line with a path in code style and a colon, followed by a fenced block with the file's content. */
@@ -38,9 +41,11 @@ record Tutorial(String markdown) {
         }));
     }
 
-    /** Writes the source files of all projects below the directory. */
+    /** Writes the source files of all projects below the directory, including those of the page on testing. */
     void writeFiles(Path directory) throws IOException {
-        for (MatchResult block : FILE.matcher(markdown).results().toList()) {
+        for (MatchResult block : FILE.matcher(markdown + Files.readString(TESTING_PAGE))
+                .results()
+                .toList()) {
             Path file = directory.resolve(block.group(1));
             Files.createDirectories(Objects.requireNonNull(file.getParent()));
             Files.writeString(file, block.group(2));

@@ -23,10 +23,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Builds the two projects of the {@link Tutorial}, starts them and runs the tutorial's curl commands. Only the ports
+ * Builds and tests the two projects of the {@link Tutorial}, starts them and runs the tutorial's curl commands. Only the ports
  * differ from the page.
  *
- * <p>The projects declare only Spring Boot's starters, H2 and the SDK. Maven builds them offline. It can resolve only
+ * <p>The projects declare only Spring Boot's starters, H2, the SDK and its test support. Maven builds them offline. It can resolve only
  * the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
  */
 @SystemTest
@@ -51,6 +51,8 @@ class TutorialIT {
 
         ExternalBuild build = ExternalBuild.in(directory);
         Path stockJar = build.buildJar(directory.resolve("stock"));
+        assertTestsPassed(
+                directory.resolve("stock"), "StockTest", "StockFaultsTest", "TwoStocksTest", "StockLogicTest");
         Path shopJar = build.buildJar(directory.resolve("shop"));
         Server stock = start("stock", stockUrl, stockJar);
         Server shop = start("shop", shopUrl, shopJar);
@@ -64,6 +66,14 @@ class TutorialIT {
                         TutorialIT::assertOneOrderWasTaken,
                         aborted -> assertThat(aborted).endsWith("\n409\n"),
                         TutorialIT::assertOneOrderWasTaken);
+    }
+
+    private static void assertTestsPassed(Path project, String... tests) {
+        for (String test : tests) {
+            assertThat(project.resolve("target/surefire-reports/com.example.stock." + test + ".txt"))
+                    .content()
+                    .containsPattern("Tests run: [1-9], Failures: 0, Errors: 0, Skipped: 0");
+        }
     }
 
     /** Starts a service without arguments. H2 resolves the tutorial's relative path against its base directory. */

@@ -45,6 +45,9 @@ public final class Branches implements AutoCloseable {
     private final RecentAborts recentAborts = new RecentAborts();
     private volatile boolean shuttingDown;
 
+    /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
+    private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
+
     private final ExecutorService callbackThreads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("assent-callbacks-", 0).factory());
 
@@ -214,9 +217,26 @@ public final class Branches implements AutoCloseable {
                         notices,
                         recentAborts,
                         peers,
-                        new DeferredCallbacks(callbackThreads),
+                        new DeferredCallbacks(callbacks -> runCallbacks(transaction, callbacks)),
                         new LookupBackoff(initialLookupDelay, maxLookupDelay),
                         dropped -> live.remove(transaction, dropped)));
+    }
+
+    private void runCallbacks(TransactionId transaction, Runnable callbacks) {
+        runningCallbacks.merge(transaction, 1, Integer::sum);
+        callbackThreads.execute(() -> {
+            try {
+                callbacks.run();
+            } finally {
+                runningCallbacks.computeIfPresent(transaction, (id, count) -> count == 1 ? null : count - 1);
+            }
+        });
+    }
+
+    /** Returns whether this instance has neither a branch of the transaction nor any of its callbacks left to run. */
+    public boolean isDoneWith(TransactionId transaction) {
+        // In this order, because a branch submits its callbacks before it is dropped.
+        return !live.containsKey(transaction) && !runningCallbacks.containsKey(transaction);
     }
 
     /** Stops accepting callbacks and waits for those that are running. */

@@ -1,0 +1,126 @@
+package io.assent.bank;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.bank.account.AccountView;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
+import io.assent.test.AssentTest;
+import io.assent.test.AssentTestInitializer;
+import io.assent.test.AssentTestKit;
+import io.assent.test.Point;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.http.MediaType;
+import org.springframework.test.web.servlet.client.RestTestClient;
+
+/** Transfers between two banks in the JVM of the test. Bank A holds the payer's account and initiates them. */
+@SystemTest
+@AssentTest(properties = {"assent.participant.id=bank-a", "spring.datasource.url=jdbc:h2:mem:bank-a"})
+class TransferIT {
+
+    @AutoClose
+    private static ConfigurableApplicationContext bankB;
+
+    private final RestTestClient http = RestTestClient.bindToServer().build();
+    private Account payer;
+    private Account payee;
+
+    record Account(String bank, String account) {}
+
+    @BeforeAll
+    static void startBankB() {
+        bankB = new SpringApplicationBuilder(BankApplication.class)
+                .initializers(new AssentTestInitializer())
+                .run("--server.port=0", "--assent.participant.id=bank-b", "--spring.datasource.url=jdbc:h2:mem:bank-b");
+    }
+
+    @BeforeEach
+    void openAccounts(ApplicationContext bankA) {
+        payer = open(bankA, 100);
+        payee = open(bankB, 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void movesTheMoneyOnceAlthoughThePayeesFirstCommitFails(Protocol protocol, AssentTestKit assent) {
+        assent.failOnce("bank-b", Point.BEFORE_COMMIT);
+
+        transfer(30, protocol).expectStatus().isOk();
+
+        assertThat(assent.assertCommitted().protocol()).isEqualTo(protocol.name());
+        assertBalances(70, 30);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void movesNothingIfThePayeesBankCannotPrepare(Protocol protocol, AssentTestKit assent) {
+        assent.failOnce("bank-b", Point.BEFORE_PREPARE);
+
+        transfer(30, protocol).expectBody().jsonPath("$.outcome").isEqualTo("ABORTED");
+
+        assent.assertAborted();
+        assertBalances(100, 0);
+    }
+
+    @Test
+    void movesNothingIfThePayeesBankRejectsTheCall(AssentTestKit assent) {
+        assent.failOnce("bank-b", Point.BEFORE_WORK);
+
+        transfer(30, Protocol.TWO_PHASE).expectStatus().isEqualTo(503);
+
+        assent.assertAborted();
+        assertBalances(100, 0);
+    }
+
+    @Test
+    void movesNothingIfFundsAreInsufficient(AssentTestKit assent) {
+        transfer(101, Protocol.TWO_PHASE).expectStatus().is4xxClientError();
+
+        assent.assertAborted();
+        assertBalances(100, 0);
+    }
+
+    private Account open(ApplicationContext bank, int balance) {
+        String url = "http://127.0.0.1:" + bank.getEnvironment().getRequiredProperty("local.server.port");
+        Account account = new Account(url, UUID.randomUUID().toString());
+        http.put()
+                .uri(url + "/accounts/{id}", account.account())
+                .contentType(MediaType.APPLICATION_JSON)
+                .body(Map.of("balance", balance))
+                .exchange()
+                .expectStatus()
+                .isCreated();
+        return account;
+    }
+
+    private RestTestClient.ResponseSpec transfer(int amount, Protocol protocol) {
+        return http.post()
+                .uri(payer.bank() + "/transfers")
+                .contentType(MediaType.APPLICATION_JSON)
+                .body(Map.of("from", payer, "to", payee, "amount", amount, "protocol", protocol))
+                .exchange();
+    }
+
+    private void assertBalances(int ofPayer, int ofPayee) {
+        assertBalance(payer, ofPayer);
+        assertBalance(payee, ofPayee);
+    }
+
+    private void assertBalance(Account account, int expected) {
+        http.get()
+                .uri(account.bank() + "/accounts/{id}", account.account())
+                .exchange()
+                .expectBody(AccountView.class)
+                .value(found -> assertThat(found.balance()).isEqualByComparingTo(String.valueOf(expected)));
+    }
+}

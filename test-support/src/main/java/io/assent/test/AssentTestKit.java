@@ -1,0 +1,128 @@
+package io.assent.test;
+
+import io.assent.protocol.Outcome;
+import io.assent.protocol.api.TransactionView;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Injects faults into the transactions of an {@link AssentTest}, waits for them to complete and checks their outcomes.
+ * Obtain it as a parameter of a test or lifecycle method, or as a bean.
+ *
+ * <p>The methods apply to the running test, from its first {@code @BeforeEach} method to its last {@code @AfterEach}
+ * method, and to all applications in the JVM that use the embedded coordinator. They may be called from any thread.
+ */
+public final class AssentTestKit {
+
+    static final AssentTestKit INSTANCE = new AssentTestKit();
+
+    private final Participants participants = new Participants();
+    private volatile @Nullable RunningTest test;
+
+    private AssentTestKit() {}
+
+    /**
+     * Makes the next operation that reaches the point fail. Each call arms one failure. The test fails if the point is
+     * not reached.
+     *
+     * @param name the participant ID
+     */
+    public void failOnce(String name, Point point) {
+        running().faults().arm(name, point, null);
+    }
+
+    /**
+     * Makes the next operation that reaches the point wait for the duration, or until the test method has ended. Each
+     * call arms one delay. The test fails if the point is not reached.
+     *
+     * @param name the participant ID
+     */
+    public void delayOnce(String name, Point point, Duration delay) {
+        running().faults().arm(name, point, requirePositive(delay, "delay"));
+    }
+
+    /**
+     * Waits up to 30 seconds for the transactions of this test to complete.
+     *
+     * @see #awaitCompletion(Duration)
+     */
+    public void awaitCompletion() {
+        awaitCompletion(RunningTest.DEFAULT_TIMEOUT);
+    }
+
+    /**
+     * Waits for the transactions of this test to complete. A transaction is complete when it has an outcome, and all of
+     * its branches have committed or rolled back and have run their completion callbacks.
+     *
+     * @throws AssertionError if a transaction is incomplete after the timeout, or needs an operator to complete
+     */
+    public void awaitCompletion(Duration timeout) {
+        running().awaitCompletion(requirePositive(timeout, "timeout"));
+    }
+
+    /**
+     * Waits for completion, and asserts that the last transaction that began in this test has committed.
+     *
+     * @return that transaction
+     */
+    public TransactionView assertCommitted() {
+        return running().assertOutcome(Outcome.COMMITTED);
+    }
+
+    /**
+     * Waits for completion, and asserts that the last transaction that began in this test has aborted.
+     *
+     * @return that transaction, which has the reason
+     */
+    public TransactionView assertAborted() {
+        return running().assertOutcome(Outcome.ABORTED);
+    }
+
+    /** Returns the current state of the transactions that began in this test, oldest first, up to the last 10,000. */
+    public List<TransactionView> transactions() {
+        return running().transactions();
+    }
+
+    /** Returns the base URL of the coordinator's REST API and console. It is also available outside a test. */
+    public URI coordinatorUrl() {
+        return TestCoordinator.shared().url();
+    }
+
+    private static Duration requirePositive(Duration duration, String name) {
+        if (!duration.isPositive()) {
+            throw new IllegalArgumentException("The " + name + " must be positive, but is " + duration);
+        }
+        return duration;
+    }
+
+    private RunningTest running() {
+        RunningTest running = test;
+        if (running == null) {
+            throw new IllegalStateException("No @AssentTest is running. Call AssentTestKit from a test method, or from"
+                    + " a @BeforeEach or @AfterEach method, of a class that is annotated with @AssentTest.");
+        }
+        return running;
+    }
+
+    Participants participants() {
+        return participants;
+    }
+
+    RunningTest beginTest() {
+        RunningTest begun = new RunningTest(TestCoordinator.shared(), participants);
+        test = begun;
+        return begun;
+    }
+
+    void endTest() {
+        test = null;
+    }
+
+    /** Applies the fault that the running test has armed for the point, if any, and returns whether it is a failure. */
+    boolean failsAt(String name, Point point) {
+        RunningTest running = test;
+        return running != null && running.faults().fire(name, point);
+    }
+}

@@ -1,0 +1,19 @@
+package io.assent.test;
+
+/**
+ * A point in a transaction at which a test can inject a failure or a delay. Later versions may add constants.
+ *
+ * @see AssentTestKit#failOnce
+ * @see AssentTestKit#delayOnce
+ */
+public enum Point {
+
+    /** Before a participant opens its branch. A failure rejects the call, and the application's method does not run. */
+    BEFORE_WORK,
+
+    /** Before a participant prepares its branch. A failure is a NO vote, so the transaction aborts. */
+    BEFORE_PREPARE,
+
+    /** Before a participant commits its prepared branch. After a failure, the commit is retried. */
+    BEFORE_COMMIT
+}

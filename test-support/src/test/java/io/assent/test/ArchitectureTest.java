@@ -1,0 +1,25 @@
+package io.assent.test;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.ArchTests;
+import com.tngtech.archunit.lang.ArchRule;
+import io.assent.protocol.HouseRules;
+
+@AnalyzeClasses(packages = "io.assent.test")
+class ArchitectureTest {
+
+    @ArchTest
+    static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
+
+    @ArchTest
+    static final ArchRule THE_PUBLIC_API_HAS_FOUR_TYPES = classes()
+            .that(HouseRules.MAIN_CODE)
+            .and()
+            .arePublic()
+            .should()
+            .haveNameMatching(".*\\.(AssentTest|AssentTestInitializer|AssentTestKit|Point)")
+            .because("every public type must keep working in later releases");
+}

@@ -1,0 +1,62 @@
+package io.assent.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.EngineFilter;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
+
+/** Runs the {@link FaultyExamples} and checks how they fail. */
+class MistakesIT {
+
+    private static TestExecutionSummary run(Class<?> tests) {
+        SummaryGeneratingListener listener = new SummaryGeneratingListener();
+        LauncherFactory.create()
+                .execute(
+                        LauncherDiscoveryRequestBuilder.request()
+                                .selectors(DiscoverySelectors.selectClass(tests))
+                                .filters(EngineFilter.includeEngines("junit-jupiter"))
+                                .build(),
+                        listener);
+        return listener.getSummary();
+    }
+
+    @Test
+    void anUnfiredFaultFailsItsTestAndDoesNotReachTheNext() {
+        TestExecutionSummary summary = run(FaultyExamples.UnfiredFaults.class);
+
+        assertThat(summary.getFailures())
+                .map(TestExecutionSummary.Failure::getException)
+                .satisfiesExactly(
+                        misspelled -> assertThat(misspelled)
+                                .hasMessageContainingAll(
+                                        "never fired: [failure of \"shpo\" at BEFORE_PREPARE]",
+                                        "\"shop\" at BEFORE_PREPARE"),
+                        late -> assertThat(late)
+                                .hasMessageContaining("never fired: [failure of \"shop\" at BEFORE_PREPARE]"),
+                        own -> assertThat(own)
+                                .hasMessage("The test's own failure")
+                                .hasNoSuppressedExceptions());
+        assertThat(summary.getTestsSucceededCount()).isOne();
+    }
+
+    @Test
+    void aFaultCannotBeArmedOutsideATest() {
+        assertThat(run(FaultyExamples.ArmedOutsideATest.class).getFailures())
+                .singleElement()
+                .satisfies(failure ->
+                        assertThat(failure.getException()).hasMessageStartingWith("No @AssentTest is running"));
+    }
+
+    @Test
+    void aMockWebEnvironmentIsRejected() {
+        assertThat(run(FaultyExamples.WithoutAWebServer.class).getFailures())
+                .singleElement()
+                .satisfies(failure ->
+                        assertThat(failure.getException()).hasStackTraceContaining("Remove @SpringBootTest"));
+    }
+}

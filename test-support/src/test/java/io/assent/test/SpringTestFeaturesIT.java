@@ -1,0 +1,96 @@
+package io.assent.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.verify;
+
+import io.assent.participant.TransactionAbortedException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.test.context.bean.override.mockito.MockitoBean;
+import org.springframework.web.client.RestClient;
+
+/** {@link AssentTest} together with the other features of Spring's test support and JUnit. */
+class SpringTestFeaturesIT extends StoreFixture {
+
+    @Autowired
+    private RestClient.Builder clients;
+
+    @Test
+    void aSecondApplicationTakesPartAndHasItsOwnFaults(AssentTestKit assent) {
+        try (ConfigurableApplicationContext stock = new SpringApplicationBuilder(Store.class)
+                .initializers(new AssentTestInitializer())
+                .run("--server.port=0", "--assent.participant.id=stock")) {
+            String port = stock.getEnvironment().getRequiredProperty("local.server.port");
+            RestClient client =
+                    clients.baseUrl("http://127.0.0.1:" + port + "/store").build();
+            Runnable order = () -> template.executeWithoutResult(transaction -> {
+                sales.sell("tea");
+                client.post().uri("/sales/cup").retrieve().toBodilessEntity();
+            });
+            assent.failOnce("stock", Point.BEFORE_PREPARE);
+
+            assertThatThrownBy(order::run)
+                    .isInstanceOfSatisfying(
+                            TransactionAbortedException.class,
+                            aborted -> assertThat(aborted.branch()).isEqualTo("stock"));
+            assent.assertAborted();
+            assertThat(sales.items()).isEmpty();
+
+            order.run();
+            assertThat(assent.assertCommitted().branches()).hasSize(2);
+            assertThat(sales.items()).containsExactly("tea");
+            assertThat(stock.getBean(Store.Sales.class).items()).containsExactly("cup");
+        }
+    }
+
+    /** Has a context of its own. Spring pauses the enclosing class's context in the meantime. */
+    @Nested
+    @Order(1)
+    class WithAMock {
+
+        @MockitoBean
+        private Store.Mail mail;
+
+        @Test
+        void completionIncludesTheCallbacksAfterTheCommit(@Autowired AssentTestKit assent) {
+            CountDownLatch mailServer = new CountDownLatch(1);
+            doAnswer(call -> mailServer.await(1, TimeUnit.MINUTES)).when(mail).send("tea");
+
+            sell("tea");
+
+            assertThatThrownBy(() -> assent.awaitCompletion(Duration.ofMillis(100)))
+                    .hasMessageContaining("running its callbacks");
+            mailServer.countDown();
+            assent.assertCommitted();
+            verify(mail).send("tea");
+        }
+    }
+
+    @Nested
+    @Order(2)
+    class BackInTheCachedContext {
+
+        @BeforeEach
+        void armAFailure(AssentTestKit assent) {
+            assent.failOnce("shop", Point.BEFORE_COMMIT);
+        }
+
+        @Test
+        void theParticipantAcceptsBranchesAgain(AssentTestKit assent) {
+            sell("tea");
+
+            assent.assertCommitted();
+            assertThat(sales.items()).containsExactly("tea");
+        }
+    }
+}

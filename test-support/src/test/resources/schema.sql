@@ -1,0 +1,1 @@
+create table sale (item varchar(64) primary key);
