@@ -109,7 +109,9 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
      */
     @EventListener(ContextClosedEvent.class)
     void handOver() {
-        runtimes().map(GroupRuntime::drain).toList().forEach(CompletableFuture::join);
+        if (!node.hasFailed()) {
+            runtimes().map(GroupRuntime::drain).toList().forEach(CompletableFuture::join);
+        }
         node.handOver();
     }
 

@@ -93,8 +93,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     public CompletableFuture<?> drain() {
         stopping = true;
         mailbox.wakeUp();
-        if (!thread.isAlive() || !log.status().accepting()) {
-            drained.complete(null); // After a fatal failure, no transaction can finish here.
+        if (!thread.isAlive()) {
+            drained.complete(null);
         }
         long limit = context.settings().limits().drainTimeout().toMillis() + HANDOVER_MARGIN_MILLIS;
         return drained.completeOnTimeout(null, limit, TimeUnit.MILLISECONDS);

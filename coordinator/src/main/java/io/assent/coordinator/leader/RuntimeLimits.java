@@ -28,27 +28,6 @@ public record RuntimeLimits(
     private static final long CHECKS_PER_RETENTION_PERIOD = 1_440;
     private static final long MIN_CHECK_MILLIS = 1_000;
 
-    /** Creates limits under which a leader passes its transactions on without waiting for them. */
-    // Justification for ParameterNumber: it mirrors the components of the record.
-    RuntimeLimits(
-            int openTransactions,
-            int pendingRecords,
-            int requests,
-            int commitRequests,
-            int recentAborted,
-            int recentCommitted,
-            Duration retention) {
-        this(
-                openTransactions,
-                pendingRecords,
-                requests,
-                commitRequests,
-                recentAborted,
-                recentCommitted,
-                retention,
-                Duration.ZERO);
-    }
-
     /** Returns the interval at which a leader tries to advance the retention horizon. */
     public Duration retentionCheckInterval() {
         return Duration.ofMillis(Math.max(MIN_CHECK_MILLIS, retention.toMillis() / CHECKS_PER_RETENTION_PERIOD));

@@ -330,6 +330,11 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
                 null);
     }
 
+    /** Returns whether the node is terminating after a fatal failure, so that no transaction can finish here. */
+    public boolean hasFailed() {
+        return failed.get();
+    }
+
     /** Terminates the node after a fatal failure of the log or a group's runtime, so that another node can lead. */
     public void fail(String reason, @Nullable Throwable cause) {
         if (closing.get() || !failed.compareAndSet(false, true)) {

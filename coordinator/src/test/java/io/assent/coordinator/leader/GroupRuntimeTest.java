@@ -1,16 +1,50 @@
 package io.assent.coordinator.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.doNothing;
+import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.spy;
+import static org.mockito.Mockito.timeout;
+import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
 import io.assent.coordinator.paxos.PaxosCommit;
+import io.assent.protocol.TransactionId;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** The thread of a group. */
 class GroupRuntimeTest {
+
+    @Test
+    void aLeaderWhoseDiskIsLowStillDrainsAndTransfersBeforeItStops() throws Exception {
+        Stage stage = Stage.founded();
+        TransactionId unknown = stage.begin();
+        Log log = spy(stage.log);
+        doNothing().when(log).listen(any());
+        doReturn(new Log.Status(log.leadership(), true, false, List.of()))
+                .when(log)
+                .status();
+        CompletableFuture<Void> transfer = new CompletableFuture<>();
+        doReturn(transfer).when(log).handOver(any());
+        try (GroupRuntime runtime = new GroupRuntime(
+                0, log, stage.delivery, access -> new PaxosCommit(access, stage.acceptors), stage.settings)) {
+            runtime.start((reason, cause) -> {});
+            runtime.gained(1);
+            runtime.commit(unknown, List.of(), Group.Await.DECISION).get(1, TimeUnit.MINUTES); // Awaits the leader.
+
+            CompletableFuture<?> drained = runtime.drain();
+
+            assertThat(drained).isNotDone();
+            verify(log, timeout(60_000)).handOver(any());
+            runtime.lost();
+            drained.get(1, TimeUnit.MINUTES);
+        }
+    }
 
     @Test
     void aLoopThatDiesEndsItsNode() throws Exception {

@@ -316,7 +316,7 @@ class LeaderPaxosCommitTest {
     @Test
     void Q6_theHorizonWaitsUntilAMajorityHasSealed() {
         Stage young = new Stage(
-                new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofMinutes(1)),
+                new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofMinutes(1), Duration.ZERO),
                 IntentLog.PREPARE,
                 Duration.ZERO);
         young.turn();

@@ -102,7 +102,7 @@ class LeaderResolutionTest {
 
     @Test
     void aLeaderThatRemembersNothingAnswersFromTheLog() {
-        stage = Stage.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1)));
+        stage = Stage.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1), Duration.ZERO));
         TransactionId id = withHeuristic();
 
         CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.ABORTED);

@@ -45,7 +45,8 @@ class LeaderSettlementTest {
     private static final Registered J =
             new Registered(List.of(new Address("bank-a", Stage.ENDPOINT), new Address("bank-b", Stage.ENDPOINT)));
 
-    private final Stage stage = Stage.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(24)));
+    private final Stage stage =
+            Stage.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(24), Duration.ZERO));
     private final GroupState state = stage.log.state;
 
     @AfterEach

@@ -46,7 +46,7 @@ class LeaderShortageTest {
 
     @Test
     void resolvesAKnownKeyAtTheLimitOfOpenTransactions() {
-        Stage small = Stage.founded(new RuntimeLimits(1, 100, 100, 10, 10, 10, Duration.ofHours(1)));
+        Stage small = Stage.founded(new RuntimeLimits(1, 100, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         TransactionId known = beginWithKey(small);
 
         Stage.assertOverloaded(small.askToBegin(keyed("new")));

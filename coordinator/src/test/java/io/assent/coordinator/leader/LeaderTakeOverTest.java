@@ -284,7 +284,8 @@ class LeaderTakeOverTest {
 
     @Test
     void muchIsTakenOverInTurnsSoThatOthersAreServedBetween() {
-        Stage large = Stage.founded(new RuntimeLimits(1_000, 10_000, 100, 10, 100, 100, Duration.ofHours(1)));
+        Stage large =
+                Stage.founded(new RuntimeLimits(1_000, 10_000, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids = IntStream.range(0, 300)
                 .mapToObj(i -> {
                     TransactionId id = large.begin();

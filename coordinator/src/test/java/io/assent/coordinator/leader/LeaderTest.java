@@ -211,7 +211,7 @@ class LeaderTest {
 
     @Test
     void beginIsRefusedWhileTooManyAreOpenAndOpenOnesEnd() {
-        Stage small = Stage.founded(new RuntimeLimits(2, 100, 100, 10, 10, 10, Duration.ofHours(1)));
+        Stage small = Stage.founded(new RuntimeLimits(2, 100, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         TransactionId first = small.begin();
         TransactionId second = small.begin();
         assertOverloaded(small.askToBegin());
@@ -228,7 +228,7 @@ class LeaderTest {
 
     @Test
     void aFullPipelineRefusesNewWorkAndNeverADecision() {
-        Stage small = Stage.founded(new RuntimeLimits(1_000, 1, 100, 10, 10, 10, Duration.ofHours(1)));
+        Stage small = Stage.founded(new RuntimeLimits(1_000, 1, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids =
                 IntStream.range(0, 12).mapToObj(i -> small.begin()).toList();
         List<CompletableFuture<LeaderAnswer>> answers = ids.subList(0, 10).stream()

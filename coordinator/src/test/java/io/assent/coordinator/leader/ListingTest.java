@@ -111,7 +111,7 @@ class ListingTest {
 
     @Test
     void onlyTheLastOnesThatEndedAreRemembered() {
-        Stage small = Stage.founded(new RuntimeLimits(100, 100, 100, 10, 2, 0, Duration.ofHours(1)));
+        Stage small = Stage.founded(new RuntimeLimits(100, 100, 100, 10, 2, 0, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids = Stream.generate(small::begin).limit(4).toList();
         ids.forEach(id -> {
             var unused = small.abort(id);

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 /** What waits for the loop is bounded, and new work cannot crowd out what holds locks. */
 class MailboxTest {
 
-    private final Mailbox mailbox = new Mailbox(new RuntimeLimits(10, 10, 2, 1, 10, 10, Duration.ofHours(1)));
+    private final Mailbox mailbox =
+            new Mailbox(new RuntimeLimits(10, 10, 2, 1, 10, 10, Duration.ofHours(1), Duration.ZERO));
 
     private Request barrier() {
         Request request = new Request.Barrier(new CompletableFuture<>());

@@ -42,7 +42,8 @@ final class Stage {
 
     static final String ENDPOINT = "http://127.0.0.1:1/assent";
     static final int MOST_BRANCHES = 5;
-    static final RuntimeLimits LIMITS = new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofHours(1));
+    static final RuntimeLimits LIMITS =
+            new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO);
 
     final ScriptedLog log = new ScriptedLog();
     final ScriptedDelivery delivery = new ScriptedDelivery();
