@@ -23,8 +23,13 @@ public final class DurableFiles {
 
     /** Atomically creates or replaces a small text file. */
     public static void write(Path file, String text) throws IOException {
+        write(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Atomically creates or replaces a small file. */
+    public static void write(Path file, byte[] content) throws IOException {
         Path part = file.resolveSibling(file.getFileName() + ".part");
-        Files.writeString(part, text, StandardCharsets.UTF_8);
+        Files.write(part, content);
         force(part);
         moveInto(part, file);
     }

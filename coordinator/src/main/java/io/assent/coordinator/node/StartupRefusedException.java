@@ -12,7 +12,8 @@ public final class StartupRefusedException extends RuntimeException {
     public static final String JOIN_ANEW =
             "Keep the other nodes running, move any remaining files out of this node's data directory,"
                     + " and start this node with assent.cluster.join set to the URL of another node. It then"
-                    + " rejoins as a new replica.";
+                    + " rejoins as a new replica. If there are no other nodes, or they do not form a majority, restore"
+                    + " a backup with assent.cluster.restore instead.";
 
     private final String action;
 
@@ -30,6 +31,14 @@ public final class StartupRefusedException extends RuntimeException {
     public StartupRefusedException(String description, String action, @Nullable Throwable cause) {
         super(description, cause);
         this.action = action;
+    }
+
+    /** Creates an exception for a file whose damage or loss may have erased votes, promises or decisions. */
+    public static StartupRefusedException dataLost(String description) {
+        return new StartupRefusedException(
+                description,
+                "Do not change the file, and do not replace it with an older copy. If the disk cannot be repaired: "
+                        + JOIN_ANEW);
     }
 
     /** Returns the action that an operator should take. */

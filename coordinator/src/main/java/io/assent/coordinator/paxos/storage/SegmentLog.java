@@ -3,6 +3,7 @@ package io.assent.coordinator.paxos.storage;
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.LockedDirectory;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.node.Watermark;
 import io.assent.protocol.paxoscommit.AcceptorRecord;
 import io.assent.protocol.paxoscommit.AcceptorRecordCodec;
 import java.io.IOException;
@@ -48,9 +49,14 @@ final class SegmentLog implements AutoCloseable {
      */
     static SegmentLog open(StorageDirectory directory, StorageFiles files, BiConsumer<Integer, AcceptorRecord> target) {
         try {
-            SegmentLog log = new SegmentLog(directory, files, Watermark.open(directory.watermark(), files));
+            Path file = directory.watermark();
+            long acknowledged = Watermark.read(file)
+                    .orElseThrow(() -> StartupRefusedException.dataLost("The file " + file
+                            + " is missing or damaged, so the acceptor's records cannot be verified."));
+            SegmentLog log =
+                    new SegmentLog(directory, files, new Watermark(files.open(file, StandardOpenOption.WRITE)));
             try {
-                log.replay(target);
+                log.replay(acknowledged, target);
             } catch (IOException | RuntimeException e) {
                 log.close();
                 throw e;
@@ -61,7 +67,7 @@ final class SegmentLog implements AutoCloseable {
         }
     }
 
-    private void replay(BiConsumer<Integer, AcceptorRecord> target) throws IOException {
+    private void replay(long acknowledged, BiConsumer<Integer, AcceptorRecord> target) throws IOException {
         for (int number = directory.oldest(); number <= directory.newest(); number++) {
             byte[] bytes = Files.readAllBytes(directory.segment(number));
             if (number == directory.oldest() && number > 1) {
@@ -81,19 +87,18 @@ final class SegmentLog implements AutoCloseable {
             }
             size = scan.end();
         }
-        if (sequence < watermark.sequence()) {
+        if (sequence < acknowledged) {
             throw damaged(
                     directory.newest(),
                     size,
-                    "and the log ends at frame " + sequence + " although frame " + watermark.sequence()
-                            + " was acknowledged");
+                    "and the log ends at frame " + sequence + " although frame " + acknowledged + " was acknowledged");
         }
         FileChannel newest = files.open(directory.segment(directory.newest()), StandardOpenOption.WRITE);
         channel = newest;
         newest.truncate(size);
         // Records written but not synced before a crash are now part of the state, and replies will rely on them.
         newest.force(true);
-        watermark.set(sequence);
+        watermark.raise(sequence);
     }
 
     private void apply(int number, byte[] payload, BiConsumer<Integer, AcceptorRecord> target) {
@@ -113,12 +118,8 @@ final class SegmentLog implements AutoCloseable {
 
     private StartupRefusedException damaged(int number, long offset, String detail) {
         Path segment = directory.segment(number);
-        return new StartupRefusedException(
-                "The acceptor's records in " + segment + " are damaged at byte " + offset + ", " + detail
-                        + ". This is not an interrupted write, so promises may have been lost.",
-                "Do not change the file. Repair the disk if that is possible without reverting to an earlier state."
-                        + " Otherwise keep the other nodes running, move the remaining files out of the data"
-                        + " directory, and start this node with assent.cluster.join to add it as a new replica.");
+        return StartupRefusedException.dataLost("The acceptor's records in " + segment + " are damaged at byte "
+                + offset + ", " + detail + ". This is not an interrupted write, so promises may have been lost.");
     }
 
     /** Appends records to the newest segment as one frame and syncs them to disk. */
@@ -126,7 +127,7 @@ final class SegmentLog implements AutoCloseable {
         FileChannel newest = channel();
         size += write(newest, size, records);
         newest.force(false);
-        watermark.set(sequence);
+        watermark.raise(sequence);
     }
 
     private int write(FileChannel target, long offset, List<AcceptorRecord> records) throws IOException {
@@ -149,7 +150,7 @@ final class SegmentLog implements AutoCloseable {
             nextChannel.force(true);
             DurableFiles.forceDirectory(file.resolveSibling("."));
             directory.writeSegmentRange(directory.oldest(), next);
-            watermark.set(sequence);
+            watermark.raise(sequence);
         } finally {
             channel().close();
             channel = nextChannel;

@@ -2,12 +2,14 @@ package io.assent.coordinator.paxos.storage;
 
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.LockedDirectory;
+import io.assent.coordinator.node.PropertiesFile;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.node.Watermark;
 import io.assent.protocol.AcceptorId;
 import java.io.IOException;
-import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.NavigableMap;
 import java.util.Properties;
@@ -67,10 +69,7 @@ final class StorageDirectory implements AutoCloseable {
     private static StorageDirectory openExisting(
             AcceptorStoreSettings settings, LockedDirectory lock, @Nullable AcceptorId known) throws IOException {
         Path file = settings.directory().resolve(METADATA_FILE);
-        Properties content = new Properties();
-        try (Reader reader = Files.newBufferedReader(file)) {
-            content.load(reader);
-        }
+        Properties content = PropertiesFile.read(file);
         AcceptorId self;
         StorageDirectory directory;
         try {
@@ -128,7 +127,10 @@ final class StorageDirectory implements AutoCloseable {
         StorageDirectory directory =
                 new StorageDirectory(settings, lock, new AcceptorId(settings.replica(), incarnation));
         Files.write(directory.segment(1), new byte[0]);
-        Watermark.create(directory.watermark(), files).close();
+        try (Watermark watermark =
+                new Watermark(files.open(directory.watermark(), StandardOpenOption.CREATE, StandardOpenOption.WRITE))) {
+            watermark.reset(0);
+        }
         directory.writeSegmentRange(1, 1);
         DurableFiles.forceDirectory(root.toAbsolutePath().resolveSibling("."));
         return directory;
@@ -210,7 +212,7 @@ final class StorageDirectory implements AutoCloseable {
 
     /** Durably records the range of segments that must exist. */
     void writeSegmentRange(int newOldest, int newNewest) throws IOException {
-        DurableFiles.write(
+        PropertiesFile.write(
                 root.resolve(METADATA_FILE),
                 "# Identifies an acceptor's data. Check the node's log before you change or delete"
                         + " anything.\nformat=1\nreplica="

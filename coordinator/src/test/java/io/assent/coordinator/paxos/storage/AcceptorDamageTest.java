@@ -10,6 +10,7 @@ import static io.assent.coordinator.paxos.storage.Stores.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.assent.coordinator.node.FileDamage;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.Births;
 import io.assent.protocol.paxoscommit.Acceptor;
@@ -25,6 +26,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,6 +41,7 @@ class AcceptorDamageTest {
 
     private static final int SINGLE = 40;
     private static final int IN_LAST = 10;
+    private static final int IN_SEVERAL = 90;
 
     @TempDir
     private Path directory;
@@ -186,6 +189,50 @@ class AcceptorDamageTest {
         Path storage = fresh(acknowledged, "mixed");
         Files.copy(newest(other), newest(storage), StandardCopyOption.REPLACE_EXISTING);
         assertRefused(storage, "was acknowledged");
+    }
+
+    @Test
+    void everyDamageToEveryFileKeepsAllVotesOrNamesTheRemedy() throws IOException {
+        Path storage = withSeveralSegments();
+        List<Path> files;
+        try (Stream<Path> list = Files.list(storage)) {
+            files = list.map(Path::getFileName).toList();
+        }
+        for (Path file : files) {
+            for (FileDamage damage : FileDamage.values()) {
+                Path damaged = fresh(storage, file + "-" + damage);
+                damage.applyTo(damaged.resolve(file));
+                try (AcceptorStore store = open(damaged)) {
+                    assertThat(votes(store, LongStream.range(0, IN_SEVERAL)))
+                            .as("%s %s", file, damage)
+                            .hasSize(IN_SEVERAL);
+                } catch (StartupRefusedException e) {
+                    assertThat(e).hasMessageContaining(damaged.toString());
+                    assertThat(e.action()).as(e.getMessage()).contains("assent.cluster.join");
+                }
+            }
+        }
+    }
+
+    /** Segments outside the range that the file states are deleted as the remains of a crash. */
+    @Test
+    void aFlippedBitInTheRangeOfSegmentsDeletesNothing() throws IOException {
+        Path storage = withSeveralSegments();
+        List<Path> segments = segments(storage);
+        Path metadata = storage.resolve("acceptor");
+        Files.writeString(metadata, Files.readString(metadata).replace("oldest=1", "oldest=3"));
+
+        assertRefused(storage, "does not match its checksum");
+        assertThat(segments(storage)).isEqualTo(segments);
+    }
+
+    private Path withSeveralSegments() {
+        Path storage = directory.resolve("segmented");
+        try (AcceptorStore store = open(storage)) {
+            IntStream.range(0, IN_SEVERAL).forEach(i -> ask(store, vote(i)));
+        }
+        assertThat(segments(storage)).hasSizeGreaterThan(2);
+        return storage;
     }
 
     @Test
