@@ -11,6 +11,7 @@ import io.assent.protocol.state.HeuristicOutcome;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,7 +41,13 @@ final class BatchReader {
             throw new IllegalArgumentException("Unsupported history batch version " + version);
         }
         reader.strings.addAll(reader.readList(reader::readTableEntry));
-        return reader.readList(reader::readFinished);
+        List<FinishedTransaction> transactions = reader.readList(reader::readFinished);
+        int end = reader.bytes.position();
+        if (end < batch.length
+                && !Arrays.equals(Arrays.copyOfRange(batch, end, batch.length), BatchWriter.checksum(batch, end))) {
+            throw new IllegalArgumentException("The history batch does not match its checksum");
+        }
+        return transactions;
     }
 
     private <T> List<T> readList(Supplier<T> elementReader) {

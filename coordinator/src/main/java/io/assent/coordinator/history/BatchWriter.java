@@ -5,10 +5,12 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +41,18 @@ final class BatchWriter {
         all.writeBytes(writer.stringTable.toByteArray());
         writeVarLong(all, batch.size());
         all.writeBytes(writer.body.toByteArray());
+        all.writeBytes(checksum(all.toByteArray(), all.size()));
         return all.toByteArray();
+    }
+
+    /**
+     * Returns the checksum that ends a batch, without which a flipped bit could change an outcome. H2 does not verify
+     * the content of its pages. Earlier releases neither write nor read these bytes.
+     */
+    static byte[] checksum(byte[] batch, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(batch, 0, length);
+        return ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
     }
 
     private void write(FinishedTransaction finished) {

@@ -2,6 +2,7 @@ package io.assent.coordinator.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -174,6 +176,21 @@ class HistoryTest {
         history.destroy();
 
         assertThat(newestFirst(history)).containsExactly(id(3));
+    }
+
+    @Test
+    void rejectsABatchWithAnyFlippedBit() {
+        byte[] batch = BatchWriter.write(List.of(
+                new FinishedTransaction(ended(1, null), TIMELINE), new FinishedTransaction(ended(2, null), TIMELINE)));
+
+        for (int bit = 0; bit < batch.length * 8; bit++) {
+            byte[] damaged = batch.clone();
+            damaged[bit / 8] ^= (byte) (1 << bit % 8);
+            assertThatRuntimeException().as("bit " + bit).isThrownBy(() -> BatchReader.read(damaged));
+        }
+        assertThat(BatchReader.read(Arrays.copyOf(batch, batch.length - Integer.BYTES)))
+                .as("a batch of an earlier release has no checksum")
+                .isEqualTo(BatchReader.read(batch));
     }
 
     @Test
