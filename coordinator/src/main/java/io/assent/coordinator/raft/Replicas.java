@@ -3,7 +3,6 @@ package io.assent.coordinator.raft;
 import io.assent.coordinator.leader.Log.Replica;
 import io.assent.coordinator.leader.Log.Role;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -19,6 +18,8 @@ final class Replicas {
 
     /** A follower that has not responded for longer than this is reported as {@code UNKNOWN}. */
     private static final long UNRESPONSIVE_MILLIS = 5_000;
+
+    private static final int READ_ATTEMPTS = 3;
 
     private Replicas() {}
 
@@ -59,22 +60,39 @@ final class Replicas {
         return new Replica(node, id, Role.UNKNOWN, null, null);
     }
 
-    /** Returns the followers of this replica, or an empty list if it is not the leader. */
+    /**
+     * Returns the followers of this replica, or an empty list if it is not the leader or they keep changing.
+     *
+     * <p>Ratis reports match indexes without ids, in the order of the leader's senders. A sender that is restarted moves
+     * to the end, so the ids are read before and after the indexes, and must agree.
+     */
     static List<Follower> followers(RaftServer.Division division) {
-        List<ServerRpcProto> rpcInfos;
+        DivisionInfo info = division.getInfo();
+        for (int attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
+            List<String> ids = idsOf(senders(info));
+            long[] matchIndexes = info.getFollowerMatchIndices();
+            List<ServerRpcProto> senders = senders(info);
+            if (matchIndexes != null && matchIndexes.length == ids.size() && ids.equals(idsOf(senders))) {
+                return IntStream.range(0, ids.size())
+                        .mapToObj(i ->
+                                new Follower(ids.get(i), senders.get(i).getLastRpcElapsedTimeMs(), matchIndexes[i]))
+                        .toList();
+            }
+        }
+        return List.of();
+    }
+
+    private static List<ServerRpcProto> senders(DivisionInfo info) {
         try {
-            rpcInfos = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+            return info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         } catch (IllegalStateException e) {
             return List.of(); // The leader is stepping down: Ratis throws if the term has changed.
         }
-        long[] matchIndexes = Optional.ofNullable(division.getInfo().getFollowerMatchIndices())
-                .orElse(new long[0]);
-        // Both lists follow the order of the leader's senders. Their sizes differ if that changed between the reads.
-        return IntStream.range(0, Math.min(rpcInfos.size(), matchIndexes.length))
-                .mapToObj(i -> new Follower(
-                        rpcInfos.get(i).getId().getId().toStringUtf8(),
-                        rpcInfos.get(i).getLastRpcElapsedTimeMs(),
-                        matchIndexes[i]))
+    }
+
+    private static List<String> idsOf(List<ServerRpcProto> senders) {
+        return senders.stream()
+                .map(sender -> sender.getId().getId().toStringUtf8())
                 .toList();
     }
 }
