@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +54,8 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private final ClientId client = ClientId.randomId();
     private final StalenessEstimator freshness = new StalenessEstimator();
     private final Object leadershipLock = new Object();
+    private final LogWatermark watermark = new LogWatermark();
+    private volatile @Nullable GroupFiles files;
     private volatile RaftServer.@Nullable Division division;
     private volatile @Nullable Listener listener;
     private volatile boolean accepting = true;
@@ -123,6 +128,24 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     RaftServer.@Nullable Division division() {
         return division;
+    }
+
+    /** Sets the location of the group's files. Called before Ratis opens the group. */
+    void useFiles(GroupFiles groupFiles) {
+        files = groupFiles;
+    }
+
+    private GroupFiles files() {
+        return Objects.requireNonNull(files, "The group has no files yet");
+    }
+
+    /** Closes the files that Ratis does not own. Called once Ratis has stopped writing the log. */
+    void closeFiles() {
+        try {
+            watermark.close();
+        } catch (IOException e) {
+            LOG.warn("Failed to close the watermark of the log: group={}", group.number(), e);
+        }
     }
 
     /** Starts accepting batches. Called once Ratis is running the group. */
@@ -232,12 +255,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         return membership.reconcile(this, nodeId, replica);
     }
 
-    /** Returns whether this replica is a member of the group according to its own Raft configuration. */
+    /** Returns whether this replica knows that it is a member of the group, and that its admission is committed. */
     boolean isMember() {
         RaftServer.Division current = division;
-        return current != null
-                && current.getRaftConf().getCurrentPeers().stream()
-                        .anyMatch(peer -> peer.getId().equals(self));
+        return current != null && Membership.isAdmitted(current, files().membership());
     }
 
     @Override
@@ -312,6 +333,27 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     }
 
     // State machine callbacks
+
+    @Override
+    public void beforeLogOpens() throws IOException {
+        SnapshotInfo snapshot = machine.getLatestSnapshot();
+        long nextIndex = files().recover(replica(), snapshot == null ? null : snapshot.getTermIndex());
+        watermark.open(files().directory(), nextIndex);
+    }
+
+    @Override
+    public StateMachine.DataApi logObserver() {
+        return watermark;
+    }
+
+    @Override
+    public void onMembersStored(long index) {
+        try {
+            files().membership().verify(index);
+        } catch (IOException e) {
+            onLogFailed(e);
+        }
+    }
 
     @Override
     public @Nullable PendingBatch findPendingBatch(RaftClientRequest request) {

@@ -70,20 +70,32 @@ final class RaftServerStarter {
             server = build(directory, groups);
             start(server, peer);
             for (GroupLog group : groups) {
-                openGroup(server, group);
+                openGroup(server, group, GroupFiles.in(directory.groupsDirectory(), group.group()));
             }
             started = true;
             return server;
         } catch (IOException e) {
-            throw new StartupRefusedException(
-                    "Failed to start the replicated log: " + rootCauseMessage(e) + ".",
-                    "See the cause below. Do not delete anything in " + topology.dataDir() + ".",
-                    e);
+            throw toRefusal(e);
         } finally {
             if (!started && server != null) {
                 closeQuietly(server);
             }
         }
+    }
+
+    /** Returns the refusal that caused a failure, which Ratis may have wrapped, or else a general one. */
+    private StartupRefusedException toRefusal(IOException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof StartupRefusedException refusal) {
+                return refusal;
+            }
+        }
+        return new StartupRefusedException(
+                "Failed to start the replicated log: " + rootCauseMessage(failure) + ".",
+                "Check the volume, owner and permissions of " + topology.dataDir()
+                        + ", and do not delete anything in it. If a file is damaged: "
+                        + StartupRefusedException.JOIN_ANEW,
+                failure);
     }
 
     /**
@@ -114,6 +126,7 @@ final class RaftServerStarter {
         Files.createDirectories(directory.groupsDirectory());
         var byId = groups.stream().collect(Collectors.toMap(GroupLog::id, GroupLog::machine));
         RaftProperties settings = RatisSettings.of(properties, topology.localPeer());
+        LogWatermark.configure(settings);
         // On creation, Ratis opens every group directory that it finds, without a member list. A group that has not yet
         // persisted its members would wait for them forever. So let it find none, and add each group with its members.
         RatisSettings.configureDirectories(
@@ -157,7 +170,9 @@ final class RaftServerStarter {
     }
 
     /** Opens a group. Its directory is created if it is missing, and an existing one is never cleared. */
-    private void openGroup(RaftServer server, GroupLog log) throws IOException {
+    private void openGroup(RaftServer server, GroupLog log, GroupFiles files) throws IOException {
+        files.checkVote(0); // Ratis parses this file before the other checks can run.
+        log.useFiles(files);
         RaftGroup group = RaftGroup.valueOf(log.id(), initialMembers(log.group()));
         var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
         Optional<Throwable> failure =
@@ -172,6 +187,9 @@ final class RaftServerStarter {
      * Returns the initial members if this replica is one of them. A replacement learns the members when it is admitted.
      */
     private List<RaftPeer> initialMembers(Topology.Group group) {
+        if (group.nodes().size() == 1 && !localReplica.joins()) {
+            return List.of(topology.localPeer().replica(localReplica.id())); // Also if it was restored from a backup.
+        }
         return localReplica.id().equals(topology.self())
                 ? topology.peers().stream()
                         .filter(peer -> group.nodes().contains(peer.node()))
