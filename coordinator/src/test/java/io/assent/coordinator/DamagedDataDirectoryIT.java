@@ -98,7 +98,9 @@ class DamagedDataDirectoryIT {
     private void assertStops(Path data) {
         try (ConfigurableApplicationContext coordinator = start(data)) {
             await().atMost(PATIENCE).until(() -> !fatalErrors.isEmpty());
-            assertThat(api(coordinator).get("/v1/transactions/" + committed.getLast()).text("/outcome"))
+            assertThat(api(coordinator)
+                            .get("/v1/transactions/" + committed.getLast())
+                            .text("/outcome"))
                     .isNotEqualTo("ABORTED");
         } catch (ApplicationContextException e) {
             StartupRefusedException refusal = (StartupRefusedException) e.getCause();

@@ -5,10 +5,8 @@ import io.assent.coordinator.node.LockedDirectory;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Properties;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -16,7 +14,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
@@ -133,7 +130,6 @@ final class DataDirectory implements AutoCloseable {
         }
         for (Topology.Group group : topology.hosted().toList()) {
             if (present.contains(group.number())) {
-                checkVote(group);
                 checkMembers(group, content);
             }
         }
@@ -166,66 +162,30 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Verifies the file that holds the Raft vote. Without it, this replica could vote twice in a term. */
-    private void checkVote(Topology.Group group) throws IOException {
-        Path file = currentDirectory(group).resolve("raft-meta");
-        Properties vote = new Properties();
-        try (InputStream in = Files.newInputStream(file)) {
-            vote.load(in);
-        }
-        if (vote.getProperty("term") == null || vote.getProperty("votedFor") == null) {
-            throw new StartupRefusedException(
-                    "The Raft vote of group " + group.number() + " is lost because " + file
-                            + " is damaged. A full disk can cause this.",
-                    StartupRefusedException.JOIN_ANEW);
-        }
-    }
-
     /**
      * Verifies that the stored membership matches the configuration. The stored membership takes precedence, and two
      * conflicting views could elect two leaders. The only permitted difference is a node that was removed after losing
      * its data and has not rejoined yet.
      */
     private void checkMembers(Topology.Group group, @Nullable NodeMarker content) throws IOException {
-        Set<String> stored = storedNodes(group);
+        StoredMembership membership = GroupFiles.in(groupsDirectory(), group).membership();
+        Set<String> stored = membership.nodes();
         Set<String> configured = Set.copyOf(group.nodes());
         if (stored.isEmpty() || stored.equals(configured)) {
             return;
         }
         boolean matchesMarker =
                 content != null && configured.equals(content.groups().get(group.number()));
-        if (!matchesMarker || !configured.containsAll(stored)) {
+        if (matchesMarker && !configured.containsAll(stored)) {
+            throw membership.damaged("it names the nodes " + stored);
+        }
+        if (!matchesMarker) {
             throw new StartupRefusedException(
                     "Group " + group.number() + " was created on the nodes " + stored
                             + ", but the configuration assigns it to " + new TreeSet<>(configured) + ".",
                     "Start all nodes with the original values of assent.cluster.nodes and replicas. If the cluster"
                             + " was never used, you can instead start them with empty data directories.");
         }
-    }
-
-    /**
-     * Returns the nodes in the stored membership. The result is empty if a full disk has truncated the file, which is
-     * tolerated because the log also contains the membership.
-     */
-    private Set<String> storedNodes(Topology.Group group) throws IOException {
-        Path file = currentDirectory(group).resolve("raft-meta.conf");
-        Set<String> stored = new TreeSet<>();
-        if (Files.exists(file)) {
-            try (InputStream in = Files.newInputStream(file)) {
-                LogEntryProto.parseFrom(in)
-                        .getConfigurationEntry()
-                        .getPeersList()
-                        .forEach(
-                                peer -> stored.add(ReplicaId.nodeOf(peer.getId().toStringUtf8())));
-            }
-        }
-        return stored;
-    }
-
-    private Path currentDirectory(Topology.Group group) {
-        return groupsDirectory()
-                .resolve(GroupLog.idOf(group.number()).getUuid().toString())
-                .resolve("current");
     }
 
     /** Returns the numbers of the groups that have data in this directory. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -95,6 +96,17 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
 
         /** Called when Ratis has closed the group. */
         void onClosed();
+
+        /** Called once the latest snapshot is loaded and before Ratis reads the log. May block, and refuse the start. */
+        default void beforeLogOpens() throws IOException {}
+
+        /** Returns the object that Ratis notifies when it syncs or truncates the log. */
+        default DataApi logObserver() {
+            return DataApi.DEFAULT;
+        }
+
+        /** Called when Ratis has tried to store the entry at this index as the group's members. */
+        default void onMembersStored(long index) {}
     }
 
     GroupStateMachine(int group, Hooks hooks, StoreSettings settings) {
@@ -111,14 +123,30 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
 
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
-        getLifeCycle()
-                .startAndTransition(
-                        () -> {
-                            super.initialize(server, groupId, storage);
-                            open(new SnapshotStore(
-                                    storage.getStorageDir().getRoot().toPath()));
-                        },
-                        IOException.class);
+        try {
+            getLifeCycle()
+                    .startAndTransition(
+                            () -> {
+                                super.initialize(server, groupId, storage);
+                                open(new SnapshotStore(
+                                        storage.getStorageDir().getRoot().toPath()));
+                            },
+                            IOException.class);
+            hooks.beforeLogOpens();
+        } catch (IOException | RuntimeException e) {
+            storage.close(); // Ratis would keep the directory of a group that fails to start locked.
+            throw e;
+        }
+    }
+
+    @Override
+    public DataApi data() {
+        return hooks.logObserver();
+    }
+
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+        hooks.onMembersStored(index);
     }
 
     private void open(SnapshotStore opened) {

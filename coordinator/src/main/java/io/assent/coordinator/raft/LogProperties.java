@@ -20,7 +20,8 @@ import org.springframework.util.unit.DataSize;
  * @param snapshot Snapshots, which allow earlier log entries to be purged.
  * @param store Storage of the retained outcomes and idempotency keys.
  * @param space Handling of low disk space.
- * @param stagingTimeout Maximum time for a new replica to catch up.
+ * @param stagingTimeout Maximum time that a new replica may go without responding while it catches up. The catch-up
+ *     itself may take longer.
  * @param transferTimeout Maximum time to wait for a leadership transfer, for example during shutdown.
  * @param closeTimeout Maximum time to wait for the log to close during shutdown.
  * @param marker File that records the node and groups to which the data belongs. Defaults to a file in the data

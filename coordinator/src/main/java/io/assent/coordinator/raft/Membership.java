@@ -1,30 +1,40 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log.Members;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership and changes the membership of the groups that this node leads, one replica at a time (Ongaro
- * 2014, section 4.1).
+ * Transfers leadership and changes the membership of the groups that this node leads.
+ *
+ * <p>Each change adds or removes exactly one replica. Ratis logs a joint configuration first, but that does not make
+ * larger changes safe: a new leader replaces a joint configuration with its new half, even if it is uncommitted. With
+ * one replica at a time, any majority of the old members overlaps any majority of the new ones.
  *
  * <p>A node that has lost its data rejoins as a new replica. The lost replica is removed before the new one is added.
  * Both use the same address, so in any other order the leader would contact the new replica under the lost one's id.
@@ -39,17 +49,64 @@ final class Membership {
     /** How long a call waits for a change. Sufficient when the new replica has little to catch up on. */
     private static final long CHANGE_WAIT_MILLIS = 1_000;
 
+    private static final int SPARE_THREADS = 4;
+
     private static final String CHANGE_IN_PROGRESS = "a membership change is in progress";
 
     private final Topology topology;
     private final LogProperties properties;
 
+    /**
+     * Submits requests to Ratis, whose asynchronous methods block until they get the group's lock. Has threads for one
+     * transfer and one membership change per group, plus spares, and rejects further requests.
+     */
+    private final Executor submitters;
+
     Membership(Topology topology, LogProperties properties) {
         this.topology = topology;
         this.properties = properties;
+        this.submitters = new ThreadPoolExecutor(
+                0,
+                2 * topology.groups().size() + SPARE_THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                Thread.ofPlatform().name("assent-log-admin-", 0).daemon().factory());
     }
 
-    /** Transfers leadership to an eligible replica if this node leads the group. Never completes exceptionally. */
+    /**
+     * Returns whether a replica is a member of its group and cannot lose its membership by a change of leader. Ratis
+     * switches to a configuration when it appends it, and another leader may still discard that entry.
+     */
+    static boolean isAdmitted(RaftServer.Division division, StoredMembership stored) {
+        RaftConfiguration configuration = division.getRaftConf();
+        String self = division.getId().toString();
+        if (!replicaIds(configuration.getCurrentPeers()).contains(self)) {
+            return false;
+        }
+        if (self.equals(ReplicaId.nodeOf(self)) || isCommitted(division, configuration)) {
+            return true; // A node's first replica is an initial member.
+        }
+        try {
+            // After a restart, the commit index is unknown until a leader is elected.
+            LogEntryProto applied = stored.read();
+            return applied != null
+                    && StoredMembership.wasApplied(applied)
+                    && StoredMembership.replicasOf(applied).contains(self);
+        } catch (IOException e) {
+            LOG.warn("Failed to read {}", stored.file(), e);
+            return false; // The node then asks the leader.
+        }
+    }
+
+    private static boolean isCommitted(RaftServer.Division division, RaftConfiguration configuration) {
+        return configuration.getLogEntryIndex() <= division.getRaftLog().getLastCommittedIndex();
+    }
+
+    /**
+     * Transfers leadership to an eligible replica if this node leads the group. Does not block, and never completes
+     * exceptionally.
+     */
     CompletableFuture<?> transferLeadership(GroupLog log, Predicate<String> to) {
         RaftServer.Division division = log.division();
         String next = division == null || !division.getInfo().isLeader()
@@ -62,7 +119,7 @@ final class Membership {
         long timeout = Math.max(1, properties.transferTimeout().toMillis());
         var request = new TransferLeadershipRequest(
                 ClientId.randomId(), division.getId(), log.id(), 0, RaftPeerId.valueOf(next), timeout);
-        return RatisCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
+        return RatisCall.failureOf(submitters, () -> division.getRaftServer().transferLeadershipAsync(request))
                 .thenAccept(failure -> failure.ifPresentOrElse(
                         cause -> LOG.warn(
                                 "Failed to transfer leadership: group={} node={} error={}",
@@ -80,10 +137,7 @@ final class Membership {
         }
         long timeout = Math.max(1, properties.transferTimeout().toMillis());
         var request = new TransferLeadershipRequest(ClientId.randomId(), division.getId(), log.id(), 0, null, timeout);
-        return CompletableFuture.supplyAsync(
-                        () -> RatisCall.failureOf(() -> division.getRaftServer().transferLeadershipAsync(request))
-                                .join(),
-                        Thread::startVirtualThread)
+        return RatisCall.failureOf(submitters, () -> division.getRaftServer().transferLeadershipAsync(request))
                 .thenAccept(failure -> failure.ifPresent(cause -> LOG.warn(
                         "Failed to step down: group={} error={}", log.group().number(), cause.toString())));
     }
@@ -104,7 +158,11 @@ final class Membership {
             return CompletableFuture.completedFuture(new Members(new TreeSet<>(), "this node does not lead the group"));
         }
         RaftServer server = division.getRaftServer();
-        List<RaftPeer> members = List.copyOf(division.getRaftConf().getCurrentPeers());
+        RaftConfiguration configuration = division.getRaftConf();
+        List<RaftPeer> members = List.copyOf(configuration.getCurrentPeers());
+        if (!configuration.getPreviousPeers().isEmpty() || !isCommitted(division, configuration)) {
+            return CompletableFuture.completedFuture(toMembers(members, CHANGE_IN_PROGRESS));
+        }
         Optional<RaftPeer> existing = members.stream()
                 .filter(peer -> ReplicaId.nodeOf(peer.getId().toString()).equals(node))
                 .findFirst();
@@ -167,7 +225,7 @@ final class Membership {
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                 .build();
         var request = new SetConfigurationRequest(ClientId.randomId(), server.getId(), log.id(), 0, change);
-        return RatisCall.failureOf(() -> server.setConfigurationAsync(request))
+        return RatisCall.failureOf(submitters, () -> server.setConfigurationAsync(request))
                 .thenApply(failure -> toChangeResult(group, from, to, failure))
                 .completeOnTimeout(toMembers(from, CHANGE_IN_PROGRESS), CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -194,7 +252,7 @@ final class Membership {
         return new Members(replicaIds(members), obstacle);
     }
 
-    private static SortedSet<String> replicaIds(List<RaftPeer> members) {
+    private static SortedSet<String> replicaIds(Collection<RaftPeer> members) {
         return members.stream().map(peer -> peer.getId().toString()).collect(Collectors.toCollection(TreeSet::new));
     }
 }

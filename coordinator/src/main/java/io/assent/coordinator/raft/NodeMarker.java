@@ -1,10 +1,9 @@
 package io.assent.coordinator.raft;
 
-import io.assent.coordinator.node.DurableFiles;
+import io.assent.coordinator.node.PropertiesFile;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
-import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,10 +64,7 @@ record NodeMarker(
         if (!Files.exists(file)) {
             return null;
         }
-        Properties content = new Properties();
-        try (Reader reader = Files.newBufferedReader(file)) {
-            content.load(reader);
-        }
+        Properties content = PropertiesFile.read(file, "node");
         String format = content.getProperty("format", FORMAT_WITHOUT_REPLICA);
         if (!Set.of(FORMAT_WITHOUT_REPLICA, FORMAT_WITH_REPLICA, FORMAT_WITH_VERSION)
                 .contains(format)) {
@@ -139,6 +135,6 @@ record NodeMarker(
         if (newCluster) {
             lines.add("new-cluster=true");
         }
-        DurableFiles.write(file, String.join("\n", lines) + "\n");
+        PropertiesFile.write(file, String.join("\n", lines) + "\n");
     }
 }

@@ -278,6 +278,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         groups.forEach(GroupLog::close);
         closeEngine();
         groups.forEach(group -> group.machine().closeStore());
+        groups.forEach(GroupLog::closeFiles);
         if (directory != null) {
             directory.close();
         }

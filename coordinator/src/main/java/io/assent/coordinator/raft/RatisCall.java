@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.util.JavaUtils;
 
@@ -11,6 +13,19 @@ import org.apache.ratis.util.JavaUtils;
 @FunctionalInterface
 interface RatisCall {
     CompletableFuture<RaftClientReply> send() throws IOException;
+
+    /** Sends the request on another thread, because Ratis blocks the sender while the group is busy. */
+    static CompletableFuture<Optional<Throwable>> failureOf(Executor executor, RatisCall call) {
+        CompletableFuture<Optional<Throwable>> result = new CompletableFuture<>();
+        try {
+            executor.execute(() -> {
+                var unused = failureOf(call).thenAccept(result::complete);
+            });
+        } catch (RejectedExecutionException e) {
+            result.complete(Optional.of(new IOException("The log has not accepted earlier requests yet", e)));
+        }
+        return result;
+    }
 
     /** Sends the request and completes with the cause of any kind of failure, or with an empty result on success. */
     static CompletableFuture<Optional<Throwable>> failureOf(RatisCall call) {

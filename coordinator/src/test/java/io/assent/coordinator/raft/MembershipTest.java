@@ -202,7 +202,7 @@ class MembershipTest {
             settle(log.state().group(), n, log.replica());
             await().atMost(PATIENCE).until(() -> log.status().caughtUp());
         }
-        assertThat(node.raft().outside()).isEmpty();
+        await().atMost(PATIENCE).until(() -> node.raft().outside().isEmpty());
     }
 
     private void settle(int group, int n, @Nullable String replica) {
