@@ -356,7 +356,7 @@ class AcceptorApiTest {
 
         assertThat(reply.response().body())
                 .isEqualTo(("{'node':'n1','groups':[{'group':0,'replica':'n1',"
-                                + to().replaceFirst("'acceptor':'n1',", "") + ",'holders':[],'known':[]}]}")
+                                + to().replaceFirst("'acceptor':'n1',", "") + ",'holders':[],'known':[],'lowDisk':null}]}")
                         .replace('\'', '"'));
 
         assertThat(reply.text("/node")).isEqualTo("n1");

@@ -45,6 +45,7 @@ final class CapacityMonitor implements DisposableBean {
             2, Thread.ofPlatform().name("assent-capacity-", 0).daemon().factory());
 
     private long nextHandoverAt = System.nanoTime();
+    private Set<String> lowAtLastHandover = Set.of();
 
     CapacityMonitor(
             HostedGroups groups,
@@ -130,9 +131,10 @@ final class CapacityMonitor implements DisposableBean {
     /** Transfers leadership to nodes that have room. A node that is low too would only transfer it again. */
     private void handOver(Set<String> low) {
         long now = System.nanoTime();
-        if (now - nextHandoverAt < 0) {
+        if (now - nextHandoverAt < 0 && low.equals(lowAtLastHandover)) {
             return;
         }
+        lowAtLastHandover = low;
         nextHandoverAt = now + HANDOVER_PAUSE_NANOS;
         for (Log log : node.hosted()) {
             List<String> eligible = log.status().replicas().stream()

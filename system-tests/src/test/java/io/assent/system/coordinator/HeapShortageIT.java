@@ -52,7 +52,7 @@ class HeapShortageIT {
     @Test
     @SystemTest
     void rejectsNewTransactionsUntilTheOpenOnesHaveFinished() throws IOException {
-        fillAndRecover("G1", 192);
+        fillAndRecover("G1", 128);
     }
 
     @ParameterizedTest
