@@ -23,6 +23,14 @@ tests:
       - {series: 'resilience4j_circuitbreaker_state{job="assent", instance="n1", name="http://bank-a", state="closed"}', values: '1x60'}
       - {series: 'http_server_requests_seconds_count{job="assent", instance="n1", status="503", uri="/v1/transactions"}', values: '0+1x60'}
       - {series: 'disk_free_bytes{job="assent", instance="n1", path="/data"}', values: '9e9x60'}
+      - {series: 'disk_total_bytes{job="assent", instance="n1", path="/data"}', values: '1e10x60'}
+      - {series: 'assent_disk_reserve_bytes{job="assent", instance="n1"}', values: '8e8x60'}
+      - {series: 'assent_store_size_bytes{job="assent", instance="n1", group="0"}', values: '7e8x60'}
+      - {series: 'assent_heap_used_bytes{job="assent", instance="n1"}', values: '1e8x60'}
+      - {series: 'assent_heap_limit_bytes{job="assent", instance="n1"}', values: '4e8x60'}
+      - {series: 'assent_shortage_rejections_total{job="assent", instance="n1", resource="heap"}', values: '7x60'}
+      - {series: 'assent_horizon_lag_seconds{job="assent", instance="n1", group="0"}', values: '0x60'}
+      - {series: 'assent_acceptor_floor_lag_seconds{job="assent", instance="n1", group="0"}', values: '20x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 25m, exp_samples: [{value: 0, labels: '{}'}]}
 
@@ -41,6 +49,7 @@ tests:
       - {series: 'resilience4j_circuitbreaker_state{job="assent", instance="n2", name="http://bank-a", state="half_open"}', values: '0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0'}
       - {series: 'http_server_requests_seconds_count{job="assent", instance="n2", status="429", uri="/v1/transactions"}', values: '0+300x60'}
       - {series: 'disk_free_bytes{job="assent", instance="n2", path="/data"}', values: '9e8x60'}
+      - {series: 'disk_total_bytes{job="assent", instance="n2", path="/data"}', values: '1e10x60'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -55,6 +64,54 @@ tests:
           - {value: 1, labels: '{alertname="AssentTransactionsAbort"}'}
           - {value: 1, labels: '{alertname="AssentLogLags"}'}
           - {value: 1, labels: '{alertname="AssentDiskFills"}'}
+
+  # n1 loses 1.2 GB per hour and has 7.8 GB above its reserve at the start. n2 loses a tenth of that. n3 has a small, empty volume.
+  - name: disks that fill
+    interval: 1m
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x400'}
+      - {series: 'disk_free_bytes{job="assent", instance="n1", path="/data"}', values: '8600000000-20000000x400'}
+      - {series: 'disk_free_bytes{job="assent", instance="n2", path="/data"}', values: '8600000000-2000000x400'}
+      - {series: 'disk_free_bytes{job="assent", instance="n3", path="/data"}', values: '9e8x400'}
+      - {series: 'disk_total_bytes{job="assent", instance="n3", path="/data"}', values: '1e9x400'}
+      - {series: 'assent_disk_reserve_bytes{job="assent", instance="n1"}', values: '8e8x400'}
+      - {series: 'assent_disk_reserve_bytes{job="assent", instance="n2"}', values: '8e8x400'}
+      - {series: 'assent_disk_reserve_bytes{job="assent", instance="n3"}', values: '3e8x400'}
+      - {series: 'assent_store_size_bytes{job="assent", instance="n1", group="0"}', values: '4e9x400'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 25m, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentDiskFillsSoon", instance="n1"}'}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 360m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentDiskFillsSoon", instance="n1"}'}
+          - {value: 1, labels: '{alertname="AssentNoRoomForSnapshot", instance="n1"}'}
+          - {value: 1, labels: '{alertname="AssentDiskFills", instance="n1"}'}
+
+  - name: a heap that fills, and cleanup that has stalled
+    interval: 30s
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
+      - {series: 'assent_heap_used_bytes{job="assent", instance="n1"}', values: '33e7x60'}
+      - {series: 'assent_heap_limit_bytes{job="assent", instance="n1"}', values: '4e8x60'}
+      - {series: 'assent_shortage_rejections_total{job="assent", instance="n1", resource="heap"}', values: '0x30 1+50x30'}
+      - {series: 'assent_horizon_lag_seconds{job="assent", instance="n1", group="0"}', values: '3000+30x60'}
+      - {series: 'assent_acceptor_floor_lag_seconds{job="assent", instance="n1", group="0"}', values: '1200+30x60'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentHeapFills"}'}
+      - expr: count by (alertname, resource) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentHeapFills"}'}
+          - {value: 1, labels: '{alertname="AssentResourceShort", resource="heap"}'}
+          - {value: 1, labels: '{alertname="AssentHorizonStalled"}'}
+          - {value: 1, labels: '{alertname="AssentAcceptorFloorStalled"}'}
 
   - name: failing participants
     interval: 30s

@@ -89,14 +89,79 @@ groups:
           summary: "{{ $labels.instance }} has not applied {{ $value }} committed entries of group {{ $labels.group }}."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
-      # Below 256 MB (assent.raft.space.low) a node gives up leadership and stops accepting writes.
+      # An earlier release has neither metric, so the counts differ until every node is upgraded.
+      - alert: AssentVersionNotRaised
+        expr: |
+          min by (job) (assent_cluster_version) < min by (job) (assent_cluster_version_supported)
+            and count by (job) (assent_cluster_version_supported) == count by (job) (up{job="assent"})
+        for: 3d
+        labels: {severity: warning}
+        annotations:
+          summary: "Every coordinator has supported a newer cluster version for three days. Raise the version to complete the upgrade."
+          runbook: docs/operating/runbook.md#an-upgrade-is-incomplete
+
+  - name: assent-capacity
+    rules:
+      - alert: AssentResourceShort
+        expr: sum by (job, instance, resource) (increase(assent_shortage_rejections_total[2m])) > 0
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects new transactions for lack of {{ $labels.resource }}."
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
+
+      - alert: AssentHeapFills
+        expr: assent_heap_used_bytes / assent_heap_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The heap of {{ $labels.instance }} is at {{ $value | humanizePercentage }} of the limit at which it rejects new transactions."
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
+
+      # A node rejects new transactions below its reserve. The fixed threshold does not apply to small volumes.
       - alert: AssentDiskFills
-        expr: disk_free_bytes{job="assent"} < 1e9
+        expr: |
+          disk_free_bytes{job="assent"} < on (job, instance) group_left () 2 * assent_disk_reserve_bytes
+            or disk_free_bytes{job="assent"} < 1e9 and on (job, instance) disk_total_bytes > 4e9
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space in its data directory."
-          runbook: docs/operating/runbook.md#a-coordinator-fails-to-start-or-exits
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
+
+      - alert: AssentDiskFillsSoon
+        expr: predict_linear(disk_free_bytes{job="assent"}[1h], 6 * 3600) < on (job, instance) group_left () assent_disk_reserve_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "At the rate of the last hour, the disk of {{ $labels.instance }} reaches its reserve within six hours."
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
+
+      - alert: AssentNoRoomForSnapshot
+        expr: |
+          disk_free_bytes{job="assent"}
+            < on (job, instance) group_left () max by (job, instance) (assent_store_size_bytes) + on (job, instance) assent_disk_reserve_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks the disk space to receive a snapshot, which it needs after a long outage."
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
+
+      - alert: AssentHorizonStalled
+        expr: min by (job, group) (assent_horizon_lag_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} has not discarded expired outcomes for {{ $value | humanizeDuration }}, so its store keeps growing."
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
+
+      - alert: AssentAcceptorFloorStalled
+        expr: max by (job, group) (assent_acceptor_floor_lag_seconds) > 1800
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The acceptors of group {{ $labels.group }} have not discarded records for {{ $value | humanizeDuration }}, so their files keep growing."
+          runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
   - name: assent-participants
     rules:

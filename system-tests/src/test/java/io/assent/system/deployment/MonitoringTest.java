@@ -18,6 +18,8 @@ import org.yaml.snakeyaml.Yaml;
 class MonitoringTest {
 
     private static final Path PROMETHEUS = Path.of("..", "deploy", "prometheus");
+    private static final Path TESTS = PROMETHEUS.resolve("alerts-test.yaml");
+    private static final Path TESTS_OVER_DAYS = PROMETHEUS.resolve("alerts-days-test.yaml");
     private static final Path DOCS = Path.of("..", "docs");
     private static final RequiredProgram PROMTOOL = new RequiredProgram("promtool", "prometheus");
 
@@ -47,12 +49,12 @@ class MonitoringTest {
     @Test
     @SystemTest
     void eachAlertFiresOnlyForItsCondition() {
-        PROMTOOL.check("test", "rules", PROMETHEUS.resolve("alerts-test.yaml").toString());
+        PROMTOOL.check("test", "rules", TESTS.toString(), TESTS_OVER_DAYS.toString());
     }
 
     @Test
     void everyAlertHasATest() throws IOException {
-        String tests = Files.readString(PROMETHEUS.resolve("alerts-test.yaml"));
+        String tests = Files.readString(TESTS) + Files.readString(TESTS_OVER_DAYS);
 
         assertThat(alerts())
                 .isNotEmpty()
