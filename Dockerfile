@@ -29,5 +29,7 @@ ENV SERVER_ADDRESS=0.0.0.0 \
 # There is no HEALTHCHECK, because the port and TLS are configurable. Compose and Helm probe /actuator/health/readiness.
 # With a read-only root file system, mount a writable /tmp: docker run --read-only --tmpfs /tmp
 # TrimNativeHeapInterval releases unused native memory. It is not in jvm.options because early Java 21 updates reject it.
-ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:TrimNativeHeapInterval=10000", \
+# The heap gets 40% of the memory. The rest is for the JVM itself and for the store, which takes up to about 200 MB.
+# The node unpacks the native library of RocksDB into /data, or into /tmp if /data is mounted with noexec.
+ENTRYPOINT ["java", "-XX:MaxRAMPercentage=40", "-XX:TrimNativeHeapInterval=10000", \
     "@/assent/options", "-jar", "/assent/assent.jar"]

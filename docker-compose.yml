@@ -1,7 +1,7 @@
 # Three coordinators and two sample banks, configured like "./demo --database postgres+mariadb".
 # Run "mvn package" first, and then "docker-compose up".
 # "docker-compose --profile monitoring up" adds Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000).
-# Each coordinator's volume holds its log and its acceptor records. Delete all three volumes or none.
+# Each coordinator's volume holds its log, its store and its acceptor records. Delete all three volumes or none.
 # The default secrets are for evaluation only. To override them, set ASSENT_SECRET (at least 32 characters) and BANK_PASSWORD.
 
 # The Temurin image contains neither wget nor curl, so the check uses only bash built-ins. Compose replaces $$ with $.

@@ -64,13 +64,16 @@ extraVolumeMounts: []
 # RollingUpdate: Kubernetes restarts the pods, and may stop one while another is down. The cluster then loses its majority.
 updateStrategy: OnDelete
 
+# Disk use grows with the transaction rate and the retention.
 storage:
   size: 10Gi
   className: ""      # defaults to the cluster's default class; the volumes must honor fsync
 
+# The image gives 40% of the limit to the heap, here 512 MiB, which suffices for any retention. The store takes up to about
+# 200 MB outside the heap. If you increase assent.raft.store.cache-size, increase the limit too.
 resources:
-  requests: {cpu: 500m, memory: 1Gi}
-  limits: {memory: 1Gi}
+  requests: {cpu: 500m, memory: 1280Mi}
+  limits: {memory: 1280Mi}
 
 # "required" places each coordinator on a separate host. Use "preferred" for test clusters that have fewer hosts.
 antiAffinity: required

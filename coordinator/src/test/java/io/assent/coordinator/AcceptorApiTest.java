@@ -355,9 +355,10 @@ class AcceptorApiTest {
         Api.Reply reply = api.get("/v1/acceptor").expect(200);
 
         assertThat(reply.response().body())
-                .isEqualTo(("{'node':'n1','groups':[{'group':0,'replica':'n1',"
-                                + to().replaceFirst("'acceptor':'n1',", "") + ",'holders':[],'known':[],'lowDisk':null}]}")
-                        .replace('\'', '"'));
+                .isEqualTo(
+                        ("{'node':'n1','groups':[{'group':0,'replica':'n1'," + to().replaceFirst("'acceptor':'n1',", "")
+                                        + ",'holders':[],'known':[],'lowDisk':null}]}")
+                                .replace('\'', '"'));
 
         assertThat(reply.text("/node")).isEqualTo("n1");
         assertThat(to()).contains(reply.text("/groups/0/incarnation"));
