@@ -38,10 +38,7 @@ final class LocalTransactions {
      */
     <T extends @Nullable Object> T run(Work<T> work) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            if (defaultIsolation == Connection.TRANSACTION_NONE) {
-                defaultIsolation = connection.getTransactionIsolation();
-            }
-            if (dialect.seesLatest(defaultIsolation)) {
+            if (!readsUncommitted(connection) && dialect.seesLatest(defaultIsolation)) {
                 return run(connection, work);
             }
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
@@ -60,11 +57,19 @@ final class LocalTransactions {
      */
     <T extends @Nullable Object> T read(Work<T> query) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            if (connection.getAutoCommit()) {
+            if (connection.getAutoCommit() && !readsUncommitted(connection)) {
                 return query.on(connection);
             }
         }
         return run(query);
+    }
+
+    /** Returns whether the default isolation level would show the rows of a branch that has not committed. */
+    private boolean readsUncommitted(Connection connection) throws SQLException {
+        if (defaultIsolation == Connection.TRANSACTION_NONE) {
+            defaultIsolation = connection.getTransactionIsolation();
+        }
+        return defaultIsolation == Connection.TRANSACTION_READ_UNCOMMITTED;
     }
 
     private static <T extends @Nullable Object> T run(Connection connection, Work<T> work) throws SQLException {
