@@ -1,7 +1,7 @@
 /*
  * Models the completion of actions (try, confirm, cancel) by two workers that share a participant's database.
  *
- * Rules: A1 to A6, together with P3 and P7.
+ * Rules: R1 to R6, together with P3 and P7.
  *
  * Scope: one transaction. A call opens the branch and runs one action. If that branch is lost, a repeated call opens
  * another branch under the same key and runs a second action. The branch's connection may be lost at any time before
@@ -17,13 +17,14 @@
  * - When nothing can happen any more, every attempted action is confirmed or cancelled, and no intent remains.
  *
  * Mutants:
- * - INTENT_AFTER_TRY, INTENT_IN_BRANCH, DROP_AFTER_THROW (A1).
- * - RESULT_OUTSIDE (A2).
- * - NO_PROBE (A3): the worker proceeds although the key is held, or because of the action's age.
- * - ROW_ONLY (A3): the worker waits for F2 or F3, which a crash or the horizon may prevent.
- * - READ_FIRST, TWO_READS, DIRTY_READ, CONFIRM_ON_F2, CONFIRM_ON_F4 (A4).
- * - DELETE_SEPARATELY, DELETE_AFTER_FAILURE, HORIZON_DELETES (A5).
- * - EARLY_ACK (A6).
+ * - INTENT_AFTER_TRY, INTENT_IN_BRANCH, DROP_AFTER_THROW (R1).
+ * - RESULT_OUTSIDE (R2).
+ * - NO_PROBE (R3): the worker proceeds although the key is held, or because of the action's age.
+ * - PROBE_FIRST (R3): the worker applies the proof to an intent that it finds after the probe.
+ * - ROW_ONLY (R3): the worker waits for F2 or F3, which a crash or the horizon may prevent.
+ * - READ_FIRST, TWO_READS, DIRTY_READ, CONFIRM_ON_F2, CONFIRM_ON_F4 (R4).
+ * - DELETE_SEPARATELY, DELETE_AFTER_FAILURE, HORIZON_DELETES (R5).
+ * - EARLY_ACK (R6).
  */
 
 /* The key of the branch's row. */
@@ -168,6 +169,9 @@ end:
 #endif
 endProbe:
        ENDED;
+#ifdef PROBE_FIRST
+       if :: i = 0 :: i = 1 fi;
+#endif
 #if defined(TWO_READS)
        present = intent[i];
        confirms = CONFIRMS;

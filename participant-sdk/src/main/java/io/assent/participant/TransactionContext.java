@@ -110,6 +110,16 @@ public final class TransactionContext {
         return () -> restore(before);
     }
 
+    /**
+     * Unbinds the current thread's context until the returned scope is closed. Requests that the thread sends meanwhile
+     * carry no transaction headers.
+     */
+    public static Scope suspend() {
+        TransactionContext before = CURRENT.get();
+        CURRENT.remove();
+        return () -> restore(before);
+    }
+
     static void restore(@Nullable TransactionContext before) {
         if (before == null) {
             CURRENT.remove();

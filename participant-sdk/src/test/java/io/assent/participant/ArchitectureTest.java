@@ -23,6 +23,8 @@ class ArchitectureTest {
     private static final String DIALECT = "io.assent.participant.facts";
     private static final String ADVICE = "io.assent.participant.internal.advice";
     private static final String BRANCH = "io.assent.participant.internal.branch";
+    private static final String ACTION_API = "io.assent.participant.action";
+    private static final String ACTION = "io.assent.participant.internal.action";
     private static final String JDBC = "io.assent.participant.internal.jdbc";
 
     @ArchTest
@@ -49,7 +51,11 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule JDBC_KNOWS_NO_HTTP = HouseRules.arrow(
-            JDBC, "a resource does not depend on the transport", ROOT, DIALECT, ADVICE, BRANCH, IDS, ROLE);
+            JDBC, "a resource does not depend on the transport", ROOT, DIALECT, ADVICE, BRANCH, ACTION, IDS, ROLE);
+
+    @ArchTest
+    static final ArchRule ACTIONS_KNOW_NO_DATABASE = HouseRules.arrow(
+            ACTION, "actions reach the database only through their journal", ROOT, ACTION_API, BRANCH, IDS, MESSAGE);
 
     @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()

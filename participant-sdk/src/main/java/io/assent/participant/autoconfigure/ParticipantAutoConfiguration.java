@@ -10,6 +10,7 @@ import io.assent.participant.internal.branch.BranchDrain;
 import io.assent.participant.internal.branch.BranchRecovery;
 import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.CommitGate;
 import io.assent.participant.internal.branch.DirectVotes;
 import io.assent.participant.internal.branch.HorizonTracker;
 import io.assent.participant.internal.branch.Incarnations;
@@ -139,14 +140,16 @@ public final class ParticipantAutoConfiguration {
 
     @Bean
     ParticipantMessages assentParticipantMessages(
-            Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes) {
-        return new MessageHandler(branches, incarnations, horizons, directVotes);
+            Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes, ObjectProvider<CommitGate> gate) {
+        return new MessageHandler(branches, incarnations, horizons, directVotes, gate.getIfAvailable(() -> CommitGate.OPEN));
     }
 
     @Bean
-    ParticipantIdentity assentIdentity(ParticipantProperties properties, EndpointUrl url, BranchResource resource) {
+    ParticipantIdentity assentIdentity(ParticipantProperties properties, EndpointUrl url, BranchResource resource, ApplicationContext context) {
         String fallback = properties.fallbackUrl() == null ? null : EndpointUrl.forBaseUrl(properties.fallbackUrl());
-        return new ParticipantIdentity(properties.id(), url::get, fallback, resource.onePhase());
+        // A one-phase commit has no acknowledgement that the gate could delay (rule R6).
+        boolean gated = context.getBeanNamesForType(CommitGate.class, true, false).length > 0;
+        return new ParticipantIdentity(properties.id(), url::get, fallback, resource.onePhase() && !gated);
     }
 
     @Bean

@@ -15,6 +15,9 @@ public interface BranchAccess {
     @Nullable
     String violation();
 
+    /** Records that the work must not commit. */
+    void recordViolation(String reason);
+
     /** Returns whether the current Spring transaction uses this access. */
     boolean isUsedByCurrentTransaction();
 

@@ -43,6 +43,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private final Incarnations incarnations;
     private final HorizonTracker horizons;
     private final DirectVotes directVotes;
+    private final CommitGate commitGate;
     private final Semaphore permits;
     private final Map<Key, CompletableFuture<Optional<Reply>>> inProgress = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
@@ -54,11 +55,12 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
      * @param directVotes sends votes to acceptors
      */
     public MessageHandler(
-            Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes) {
+            Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes, CommitGate commitGate) {
         this.branches = branches;
         this.incarnations = incarnations;
         this.horizons = horizons;
         this.directVotes = directVotes;
+        this.commitGate = commitGate;
         this.permits = new Semaphore(branches.maxConcurrency());
     }
 
@@ -116,10 +118,23 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
         // The reply may have to wait for a unit of work to end, so do not block here.
         CompletableFuture<Void> unused = pendingReply.thenAccept(reply -> {
-            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original));
+            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original)).flatMap(original -> passGate(message, original));
             inProgress.remove(key);
             result.complete(finalReply);
         });
+    }
+
+    /** COMMIT never waits for a unit of work, so the gate runs on the message's own thread and may block. */
+    private Optional<Reply> passGate(Message message, Reply reply) {
+        if (!(message instanceof Message.Commit) || !(reply instanceof Reply.Acknowledged acknowledgement)) {
+            return Optional.of(reply);
+        }
+        try {
+            return commitGate.review(acknowledgement);
+        } catch (RuntimeException e) {
+            LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
+            return Optional.empty();
+        }
     }
 
     /**

@@ -110,6 +110,13 @@ public final class UnitsOfWork {
         };
     }
 
+    /** Hides this thread's transaction and unit until the scope is closed. Spring must have suspended the unit. */
+    Scope suspend() {
+        ThreadScope before = THREAD_SCOPE.get();
+        THREAD_SCOPE.remove();
+        return () -> restore(before);
+    }
+
     /** Ends a unit whose transaction manager has completed its transaction but has kept the connection. */
     void endCompletedUnit() {
         current()

@@ -116,8 +116,8 @@ final class BranchSession implements BranchAccess {
         }
     }
 
-    /** Records that the work of this session must not commit. */
-    void recordViolation(String reason) {
+    @Override
+    public void recordViolation(String reason) {
         violation = reason;
     }
 

@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -28,6 +29,8 @@ final class FactStore {
 
     /** The lock timeout for a row's key. If it expires, another connection of the branch holds the key. */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final Duration PROBE_LOCK_TIMEOUT = Duration.ofMillis(50);
 
     private static final int DELETE_BATCH_SIZE = 500;
 
@@ -49,6 +52,9 @@ final class FactStore {
     private final DatabaseTraits traits;
     private final String branchTable;
     private final String knownTable;
+
+    /** Lets only one probe at a time occupy a connection while it waits for a key. */
+    private final Semaphore probePermit = new Semaphore(1, true);
 
     /**
      * Creates the store for one participant.
@@ -74,7 +80,7 @@ final class FactStore {
      */
     Optional<Obstacle> insertInBranch(Connection branch, TransactionId transaction) {
         try {
-            insert(branch, transaction, "C");
+            insert(branch, transaction, "C", LOCK_TIMEOUT);
             return isBelowHorizonOnceInserted(branch, transaction) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
         } catch (SQLException e) {
             if (dialect.isLockTimeout(e)) {
@@ -138,7 +144,7 @@ final class FactStore {
 
     private TombstoneResult insertTombstone(Connection connection, TransactionId transaction) throws SQLException {
         try {
-            insert(connection, transaction, "A");
+            insert(connection, transaction, "A", LOCK_TIMEOUT);
             if (DatabaseLedger.isBelowHorizon(connection, traits, transaction)) {
                 connection.rollback();
                 return TombstoneResult.UNKNOWN;
@@ -156,6 +162,41 @@ final class FactStore {
             return row(connection, transaction)
                     .map(row -> row == Row.COMMITTED ? TombstoneResult.COMMITTED : TombstoneResult.STANDS)
                     .orElse(TombstoneResult.UNKNOWN);
+        }
+    }
+
+    /**
+     * Returns true only if every writing branch that the transaction opened before this call has ended (rule R3).
+     *
+     * <p>Such a branch holds its row's key until it ends. A committed row or a free key is therefore proof. The test for
+     * a free key is an insert that is rolled back, so it is also valid below the horizon and aborts nothing.
+     *
+     * @throws SQLException if the database cannot be queried at the moment
+     */
+    boolean hasEnded(TransactionId transaction) throws SQLException {
+        if (row(transaction).isPresent()) {
+            return true;
+        }
+        probePermit.acquireUninterruptibly();
+        try {
+            return transactions.run(connection -> isKeyFree(connection, transaction))
+                    || row(transaction).isPresent();
+        } finally {
+            probePermit.release();
+        }
+    }
+
+    private boolean isKeyFree(Connection connection, TransactionId transaction) throws SQLException {
+        try {
+            insert(connection, transaction, "A", PROBE_LOCK_TIMEOUT);
+            return true;
+        } catch (SQLException e) {
+            if (dialect.isLockTimeout(e) || dialect.isDuplicateKey(e)) {
+                return false;
+            }
+            throw e;
+        } finally {
+            connection.rollback();
         }
     }
 
@@ -267,10 +308,10 @@ final class FactStore {
         return Sql.execute(connection, "DELETE" + own + "IN (?" + ", ?".repeat(ids.size() - 1) + ")", values);
     }
 
-    private void insert(Connection connection, TransactionId transaction, String fact) throws SQLException {
+    private void insert(Connection connection, TransactionId transaction, String fact, Duration lockTimeout) throws SQLException {
         dialect.insert(
                 connection,
-                LOCK_TIMEOUT,
+                lockTimeout,
                 "INSERT INTO " + branchTable + " (transaction_id, participant, fact) VALUES (?, ?, ?)",
                 transaction.toString(),
                 participant,

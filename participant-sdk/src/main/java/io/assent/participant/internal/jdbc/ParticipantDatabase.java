@@ -5,12 +5,14 @@ import io.assent.participant.Ledger;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.branch.BranchAccess;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,7 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 /** The participant's database: the application's pool, the dialect, and the SDK's own pool for branches. */
 public final class ParticipantDatabase implements AutoCloseable {
 
+    private static final Pattern EMBEDDED_H2 = Pattern.compile("jdbc:h2:(?!tcp:|ssl:)");
     private static final Logger LOG = LoggerFactory.getLogger(ParticipantDatabase.class);
 
     /**
@@ -40,8 +43,9 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param resource its branches
      * @param ledger its incarnations and horizons
      * @param access creates the access of a unit of work to its branch
+     * @param journal its actions, usable only after {@link ParticipantDatabase#prepareJournal}
      */
-    public record Opened(BranchResource resource, Ledger ledger, Function<ResourceBranch, BranchAccess> access) {}
+    public record Opened(BranchResource resource, Ledger ledger, Function<ResourceBranch, BranchAccess> access, ActionJournal journal) {}
 
     private final String participant;
     private final WatchedDataSource dataSource;
@@ -123,7 +127,28 @@ public final class ParticipantDatabase implements AutoCloseable {
         DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
         ledger.open();
         dataSource.bindToParticipant(traits);
-        return new Opened(resource, ledger, branch -> BranchSession.forUnit(branch, traits));
+        return new Opened(resource, ledger, branch -> BranchSession.forUnit(branch, traits), new DatabaseJournal(pool.spares(), dialect, traits, resource.facts()));
+    }
+
+    /**
+     * Creates or validates the tables of the action journal.
+     *
+     * @param hasFallback whether coordinators may send this instance's messages to another instance
+     * @throws StartupRefusedException if the tables are missing, or other instances could not see them
+     */
+    public void prepareJournal(Schema schema, boolean hasFallback) throws SQLException {
+        String url = Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
+        if (hasFallback && EMBEDDED_H2.matcher(url).lookingAt()) {
+            throw new StartupRefusedException(
+                    "Actions are stored in an embedded H2 database, which the instances behind"
+                            + " assent.participant.fallback-url cannot read.",
+                    "Remove the property and give each instance its own participant ID, or use a shared database.");
+        }
+        if (url.startsWith("jdbc:h2:mem:")) {
+            LOG.warn("Actions are stored in an in-memory database, so a restart loses their confirm and cancel calls."
+                    + " Outside tests, set spring.datasource.url to a durable database.");
+        }
+        schema.applyToActions(pool.spares(), dialect);
     }
 
     @Override

@@ -20,7 +20,18 @@ public enum Schema {
     NONE;
 
     private static final String FOLDER = "io/assent/participant/schema/";
-    private static final List<String> TABLES = List.of("assent_branch", "assent_known", "assent_meta");
+    private static final Tables BRANCH_TABLES =
+            new Tables(".sql", List.of("assent_branch", "assent_known", "assent_meta"));
+    private static final Tables ACTION_TABLES =
+            new Tables("-actions.sql", List.of("assent_action", "assent_action_result"));
+
+    /** The tables that one script creates. */
+    private record Tables(String suffix, List<String> names) {
+
+        String script(Dialect dialect) {
+            return FOLDER + dialect.name() + suffix;
+        }
+    }
 
     /**
      * Creates or validates the tables.
@@ -28,33 +39,41 @@ public enum Schema {
      * @throws StartupRefusedException if the tables cannot be created or are missing
      */
     void apply(DataSource dataSource, Dialect dialect) throws SQLException {
+        apply(dataSource, dialect, BRANCH_TABLES);
+    }
+
+    /** Does the same for the tables that only a participant with action handlers needs. */
+    void applyToActions(DataSource dataSource, Dialect dialect) throws SQLException {
+        apply(dataSource, dialect, ACTION_TABLES);
+    }
+
+    private void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             switch (this) {
-                case CREATE -> create(connection, dialect);
-                case VALIDATE -> validate(connection, dialect);
+                case CREATE -> create(connection, dialect, tables);
+                case VALIDATE -> validate(connection, dialect, tables);
                 case NONE -> {}
             }
         }
     }
 
-    private static void create(Connection connection, Dialect dialect) throws SQLException {
+    private static void create(Connection connection, Dialect dialect, Tables tables) throws SQLException {
         // PostgreSQL fails if another instance creates the same table concurrently, at most once per table.
-        for (int left = TABLES.size(); ; left--) {
+        for (int left = tables.names().size(); ; left--) {
             try {
-                ScriptUtils.executeSqlScript(connection, new ClassPathResource(FOLDER + dialect.name() + ".sql"));
+                ScriptUtils.executeSqlScript(connection, new ClassPathResource(tables.script(dialect)));
                 if (!connection.getAutoCommit()) {
                     connection.commit();
                 }
                 return;
             } catch (ScriptException e) {
-                if (tablesExist(connection)) {
+                if (tablesExist(connection, tables)) {
                     return; // Another instance was faster, or the tables are there and the user may not create any.
                 }
                 if (left == 0) {
                     throw new StartupRefusedException(
                             "Unable to create the participant's tables: " + e.getMessage(),
-                            "Grant the database user permission to create tables, or run the script classpath:" + FOLDER
-                                    + dialect.name() + ".sql and set assent.participant.schema=validate.");
+                            "Grant the database user permission to create tables, or run the script classpath:" + tables.script(dialect) + " and set assent.participant.schema=validate.");
                 }
             }
         }
@@ -63,16 +82,16 @@ public enum Schema {
     /** Returns whether all tables exist, because a participant or a migration tool has created them. */
     static boolean existsIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            boolean found = tablesExist(connection);
+            boolean found = tablesExist(connection, BRANCH_TABLES);
             rollBack(connection);
             return found;
         }
     }
 
-    private static boolean tablesExist(Connection connection) throws SQLException {
+    private static boolean tablesExist(Connection connection, Tables tables) throws SQLException {
         rollBack(connection);
         try {
-            for (String table : TABLES) {
+            for (String table : tables.names()) {
                 probe(connection, table);
             }
             return true;
@@ -92,15 +111,14 @@ public enum Schema {
         Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");
     }
 
-    private static void validate(Connection connection, Dialect dialect) {
-        for (String table : TABLES) {
+    private static void validate(Connection connection, Dialect dialect, Tables tables) {
+        for (String table : tables.names()) {
             try {
                 probe(connection, table);
             } catch (SQLException e) {
                 throw new StartupRefusedException(
                         "The participant's table " + table + " is missing or cannot be read (" + e.getMessage() + ").",
-                        "Run the script classpath:" + FOLDER + dialect.name()
-                                + ".sql, or set assent.participant.schema=create.");
+                        "Run the script classpath:" + tables.script(dialect) + ", or set assent.participant.schema=create.");
             }
         }
     }

@@ -21,14 +21,26 @@ final class Sql {
 
     /** Returns the first column of at most {@code rows} rows, or of all rows if {@code rows} is 0. */
     static List<String> column(Connection connection, int rows, String query, String... values) throws SQLException {
+        return rows(connection, rows, row -> row.getString(1), query, values);
+    }
+
+    /** Converts the current row of a result set. */
+    @FunctionalInterface
+    interface RowReader<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    /** Returns at most {@code limit} rows, or all rows if {@code limit} is 0. */
+    static <T> List<T> rows(Connection connection, int limit, RowReader<T> reader, String query, String... values)
+            throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(query)) {
-            statement.setMaxRows(rows);
+            statement.setMaxRows(limit);
             try (ResultSet found = bind(statement, values).executeQuery()) {
-                List<String> column = new ArrayList<>();
+                List<T> rows = new ArrayList<>();
                 while (found.next()) {
-                    column.add(found.getString(1));
+                    rows.add(reader.read(found));
                 }
-                return column;
+                return rows;
             }
         }
     }

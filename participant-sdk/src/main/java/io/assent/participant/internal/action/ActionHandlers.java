@@ -1,0 +1,101 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.action.ActionHandler;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.util.function.SingletonSupplier;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The application's handler beans, by name. They are looked up after all singletons exist, because a handler may depend
+ * on a bean that runs actions.
+ */
+public final class ActionHandlers implements SmartInitializingSingleton {
+
+    private static final int MAX_NAME_LENGTH = 200;
+
+    private final ListableBeanFactory beans;
+    private final List<ActionInterceptor> interceptors;
+    private final JsonMapper json = StoredType.newMapper();
+    private final SingletonSupplier<Map<String, NamedHandler>> byName = SingletonSupplier.of(this::findAll);
+
+    /** Creates the registry of the handlers in this bean factory. */
+    public ActionHandlers(ListableBeanFactory beans, List<ActionInterceptor> interceptors) {
+        this.beans = beans;
+        this.interceptors = List.copyOf(interceptors);
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        byName.obtain();
+    }
+
+    Optional<NamedHandler> named(String name) {
+        return Optional.ofNullable(byName.obtain().get(name));
+    }
+
+    /**
+     * Returns the entry of a handler bean or of the target of its proxy.
+     *
+     * @throws IllegalArgumentException if the handler is neither
+     */
+    NamedHandler of(@Nullable ActionHandler<?, ?> handler) {
+        if (handler == null) {
+            throw new IllegalArgumentException("The action handler must not be null.");
+        }
+        return byName.obtain().values().stream()
+                .filter(named -> named.bean() == handler || AopProxyUtils.getSingletonTarget(named.bean()) == handler)
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("The action handler "
+                        + handler.getClass().getName()
+                        + " is not a bean, so it could not be found again after a restart. Declare it as a"
+                        + " singleton bean and inject it without @Lazy."));
+    }
+
+    private Map<String, NamedHandler> findAll() {
+        Map<String, NamedHandler> found = new HashMap<>();
+        for (String name : beans.getBeanNamesForType(ActionHandler.class)) {
+            found.put(name, describe(name));
+        }
+        return Map.copyOf(found);
+    }
+
+    @SuppressWarnings("unchecked") // Values are converted to the handler's declared types.
+    private NamedHandler describe(String name) {
+        if (!beans.isSingleton(name)) {
+            throw unusable(name, "is not a singleton", "Remove its @Scope annotation.");
+        }
+        if (name.length() > MAX_NAME_LENGTH) {
+            throw unusable(name, "has a name of more than " + MAX_NAME_LENGTH + " characters", "Shorten the name.");
+        }
+        ActionHandler<Object, @Nullable Object> bean = beans.getBean(name, ActionHandler.class);
+        JavaType[] types = json.getTypeFactory()
+                .findTypeParameters(json.constructType(AopProxyUtils.ultimateTargetClass(bean)), ActionHandler.class);
+        if (types.length != 2 || Arrays.stream(types).anyMatch(JavaType::isJavaLangObject)) {
+            throw unusable(
+                    name,
+                    "does not declare the types of its argument and result",
+                    "Name both types in the handler's class, as in \"implements ActionHandler<Charge, String>\"."
+                            + " Use Void if there is no result.");
+        }
+        return new NamedHandler(
+                name,
+                bean,
+                new StoredType(json, types[0], "The argument of the action \"" + name + "\""),
+                new StoredType(json, types[1], "The result of the action \"" + name + "\""),
+                interceptors);
+    }
+
+    private static StartupRefusedException unusable(String name, String problem, String remedy) {
+        return new StartupRefusedException("Unable to use the action handler \"" + name + "\": it " + problem + ".", remedy);
+    }
+}

@@ -1,0 +1,84 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.internal.branch.BranchAccess;
+import io.assent.protocol.TransactionId;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The durable record of a participant's actions, which all of its instances share.
+ *
+ * <p>An action's intent is written outside its branch, and so survives any outcome (rule R1). Its result is written
+ * inside the branch, and so is visible if and only if that work has committed (R2).
+ *
+ * <p>Implementations are thread-safe, read only committed data, and report failures as a {@code DataAccessException}.
+ */
+public interface ActionJournal {
+
+    /** An action that is about to be attempted. The argument is JSON. */
+    record Intent(
+            TransactionId transaction,
+            UUID id,
+            String handler,
+            String argument,
+            Instant createdAt,
+            Instant nextAttemptAt) {}
+
+    /**
+     * The JSON values of an action.
+     *
+     * @param result the result, or null if none is visible
+     */
+    record Payload(String argument, @Nullable String result) {}
+
+    /**
+     * The actions of one handler.
+     *
+     * @param pending the number of actions that have not failed permanently
+     * @param oldest the creation time of the oldest action, whether pending or failed
+     */
+    record Backlog(String handler, long pending, long failed, Instant oldest) {}
+
+    /** Durably writes the intent in a separate transaction. Fails if the branch no longer accepts work. */
+    void writeIntent(BranchAccess branch, Intent intent);
+
+    /** Writes the result inside the branch. */
+    void writeResult(BranchAccess branch, Intent intent, String result);
+
+    /**
+     * Returns true only if every branch that the transaction opened before this call has ended (rule R3). May wait for
+     * about a second if a branch is open.
+     */
+    boolean hasBranchEnded(TransactionId transaction);
+
+    /** Returns the actions of the transaction. */
+    List<PendingAction> ofTransaction(TransactionId transaction);
+
+    /** Returns the handler's actions that have not failed and whose next attempt is due, longest overdue first. */
+    List<PendingAction> due(String handler, Instant now, int limit);
+
+    /** Returns the oldest actions, in any state. */
+    List<PendingAction> oldest(int limit);
+
+    /** Returns the backlog of each handler that has actions. */
+    List<Backlog> backlogs();
+
+    /** Sets the next attempt time of the transaction's actions that have had no attempt. */
+    void postpone(TransactionId transaction, Instant nextAttemptAt);
+
+    /**
+     * Counts an attempt, and reads the intent and the result together (rule R4).
+     *
+     * @return the values, or empty if the action has meanwhile been claimed, completed or marked as failed
+     */
+    Optional<Payload> claim(PendingAction action, Instant nextAttemptAt);
+
+    /** Records the error of an attempt. An action that has failed permanently stays failed. */
+    void recordFailure(PendingAction action, String error, boolean permanent);
+
+    /** Deletes the intent and any result atomically (rule R5). */
+    void delete(PendingAction action, boolean hasResult);
+}

@@ -1,0 +1,60 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.internal.action.ActionJournal.Backlog;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * The contents of the journal at the last successful scan, which covers the actions of all instances.
+ *
+ * @param unknownHandlers the handler names in the journal for which this instance has no bean
+ * @param paused whether this instance neither confirms nor cancels
+ * @param error why the figures are not current, or null if they are
+ */
+public record ActionStatus(
+        List<Backlog> backlogs,
+        List<String> unknownHandlers,
+        boolean paused,
+        @Nullable String error) {
+
+    static final ActionStatus NOT_SCANNED =
+            new ActionStatus(List.of(), List.of(), false, "The journal has not been scanned yet");
+
+    ActionStatus withError(Throwable failure) {
+        return new ActionStatus(
+                backlogs,
+                unknownHandlers,
+                paused,
+                NestedExceptionUtils.getMostSpecificCause(failure).toString());
+    }
+
+    /** Returns the number of actions that await the outcome, confirm or cancel. */
+    public long pending() {
+        return backlogs.stream().mapToLong(Backlog::pending).sum();
+    }
+
+    /** Returns the number of actions that have failed permanently. */
+    public long failed() {
+        return backlogs.stream().mapToLong(Backlog::failed).sum();
+    }
+
+    /** Returns the age of the oldest pending or failed action, or zero if there is none. */
+    public Duration oldestAge() {
+        Instant now = Instant.now();
+        return backlogs.stream()
+                .map(backlog -> Duration.between(backlog.oldest(), now))
+                .filter(Duration::isPositive)
+                .max(Duration::compareTo)
+                .orElse(Duration.ZERO);
+    }
+
+    long countOf(String handler) {
+        return backlogs.stream()
+                .filter(backlog -> backlog.handler().equals(handler))
+                .mapToLong(backlog -> backlog.pending() + backlog.failed())
+                .sum();
+    }
+}

@@ -1,0 +1,219 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.internal.action.ActionJournal.Backlog;
+import io.assent.participant.internal.branch.BranchDrain;
+import io.assent.participant.internal.branch.Branches;
+import io.assent.protocol.TransactionId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.dao.TransientDataAccessResourceException;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+
+/**
+ * Finds the actions whose branch has ended, and schedules their confirm or cancel calls (rule R3).
+ *
+ * <p>It watches the branches in which this instance has run actions. It also scans the journal periodically for
+ * retries and for the actions of instances that have stopped. Each handler has its own limits, so one that hangs does
+ * not delay the others.
+ */
+public final class ActionWorker implements SmartLifecycle {
+
+    static final int MAX_ACTIONS_PER_BRANCH = 1000;
+    static final int MAX_BACKLOG = 100_000;
+
+    private static final int MAX_CONCURRENT_PROBES = 64;
+    private static final Duration TICK = Duration.ofMillis(100);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+    private static final Logger LOG = LoggerFactory.getLogger(ActionWorker.class);
+
+    private final ActionJournal journal;
+    private final ActionHandlers handlers;
+    private final Branches branches;
+    private final ActionSettings settings;
+    private final ActionCompletion completion;
+    private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+    private final KeyedTasks<TransactionId> probes = new KeyedTasks<>(MAX_CONCURRENT_PROBES);
+    private final Map<String, KeyedTasks<UUID>> attemptsByHandler = new ConcurrentHashMap<>();
+
+    /** The number of actions in each branch of this instance. An entry is removed when its branch has ended. */
+    private final Map<TransactionId, Integer> watched = new ConcurrentHashMap<>();
+
+    private volatile ActionStatus status = ActionStatus.NOT_SCANNED;
+    private volatile boolean running;
+
+    /** Creates the worker for one participant. */
+    public ActionWorker(ActionJournal journal, ActionHandlers handlers, Branches branches, ActionSettings settings) {
+        this.journal = journal;
+        this.handlers = handlers;
+        this.branches = branches;
+        this.settings = settings;
+        this.completion = new ActionCompletion(journal, settings);
+        scheduler.setDaemon(true);
+        scheduler.setWaitForTasksToCompleteOnShutdown(true); // Never interrupted, for the sake of H2.
+        scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
+        scheduler.setThreadNamePrefix("assent-action-scan-");
+        scheduler.setErrorHandler(failure -> LOG.warn("A scan of the action journal failed", failure));
+    }
+
+    /** Returns what the last scan found, without accessing the journal. */
+    public ActionStatus status() {
+        return status;
+    }
+
+    /** Reads the oldest actions, at most 1,000, from the journal. */
+    public List<PendingAction> pending() {
+        return journal.oldest(KeyedTasks.MAX_TASKS);
+    }
+
+    /** Checks the limits for a new action in a branch of this instance, and watches that branch. */
+    void admit(TransactionId transaction, String handler) {
+        if (status.countOf(handler) >= MAX_BACKLOG) {
+            throw new TransientDataAccessResourceException("The action \"" + handler + "\" was rejected, because "
+                    + MAX_BACKLOG + " earlier ones await confirm or cancel. See the column last_error of the table"
+                    + " assent_action for the cause, and retry when they have completed.");
+        }
+        if (watched.merge(transaction, 1, Integer::sum) > MAX_ACTIONS_PER_BRANCH) {
+            throw new IllegalStateException("A branch can run at most " + MAX_ACTIONS_PER_BRANCH
+                    + " actions. Pass several items to one action, or use several transactions.");
+        }
+    }
+
+    /** Returns when scans should first consider an action that is created at this time. */
+    Instant firstScanAfter(Instant createdAt) {
+        return createdAt.plus(settings.scanInterval());
+    }
+
+    /**
+     * Starts an attempt for each of these actions that is not waiting for a retry. Their branch must have ended.
+     *
+     * @return futures for the ends of the attempts that are in progress
+     */
+    List<CompletableFuture<Void>> complete(List<PendingAction> actions) {
+        List<CompletableFuture<Void>> ends = new ArrayList<>();
+        Instant now = Instant.now();
+        for (PendingAction action : actions) {
+            NamedHandler handler = handlers.named(action.handler()).orElse(null);
+            if (handler == null || settings.paused()) {
+                continue;
+            }
+            KeyedTasks<UUID> attempts =
+                    attemptsByHandler.computeIfAbsent(handler.name(), name -> new KeyedTasks<>(settings.concurrency()));
+            if (action.mayAttemptAt(now)) {
+                attempts.submit(action.id(), whileRunning(() -> completion.attempt(handler, action)));
+            }
+            ends.add(attempts.endOf(action.id()));
+        }
+        return ends;
+    }
+
+    private Runnable whileRunning(Runnable task) {
+        return () -> {
+            if (running) {
+                task.run();
+            }
+        };
+    }
+
+    private void probeEndedBranches() {
+        watched.keySet().removeIf(transaction -> !branches.isBusyWith(transaction) && submitProbe(transaction));
+    }
+
+    private boolean submitProbe(TransactionId transaction) {
+        return probes.submit(transaction, whileRunning(() -> probe(transaction)));
+    }
+
+    /**
+     * The actions are listed before the probe, because its proof does not cover a branch that a repeated call opens
+     * later. The choice between confirm and cancel is made by another read, after the probe.
+     */
+    private void probe(TransactionId transaction) {
+        List<PendingAction> actions = journal.ofTransaction(transaction);
+        if (actions.isEmpty()) {
+            return;
+        }
+        if (!branches.isBusyWith(transaction) && journal.hasBranchEnded(transaction)) {
+            complete(actions);
+        } else {
+            Instant now = Instant.now();
+            Duration age = Duration.between(actions.getFirst().createdAt(), now);
+            journal.postpone(transaction, now.plus(settings.withinLimits(age)));
+        }
+    }
+
+    private void scan() {
+        List<Backlog> backlogs;
+        try {
+            backlogs = journal.backlogs();
+        } catch (RuntimeException e) {
+            status = status.withError(e);
+            throw e;
+        }
+        List<String> unknown = backlogs.stream()
+                .map(Backlog::handler)
+                .filter(name -> handlers.named(name).isEmpty())
+                .toList();
+        if (!status.unknownHandlers().containsAll(unknown)) {
+            LOG.error(
+                    "The journal contains actions whose handler is not a bean of this instance. They stay pending"
+                            + " until an instance has a handler with that name: handlers={}",
+                    unknown);
+        }
+        status = new ActionStatus(backlogs, unknown, settings.paused(), null);
+        backlogs.stream()
+                .filter(backlog -> backlog.pending() > 0 && !unknown.contains(backlog.handler()) && !settings.paused())
+                .forEach(backlog -> scanDue(backlog.handler()));
+    }
+
+    private void scanDue(String handler) {
+        List<PendingAction> due = journal.due(handler, Instant.now(), KeyedTasks.MAX_TASKS);
+        complete(due.stream().filter(PendingAction::committed).toList());
+        due.stream()
+                .filter(action -> !action.committed())
+                .map(PendingAction::transaction)
+                .distinct()
+                .forEach(this::submitProbe);
+    }
+
+    @Override
+    public void start() {
+        if (settings.paused()) {
+            LOG.warn("No action is confirmed or cancelled by this instance, because assent.actions.paused is true");
+        }
+        running = true;
+        scheduler.initialize();
+        // Both tasks end with the scheduler, and failures go to the error handler.
+        ScheduledFuture<?> unusedScan = scheduler.scheduleWithFixedDelay(this::scan, settings.scanInterval());
+        ScheduledFuture<?> unusedTick = scheduler.scheduleWithFixedDelay(this::probeEndedBranches, TICK);
+    }
+
+    /** Starts no further attempts, and waits a limited time for those in progress. The rest stays in the journal. */
+    @Override
+    public void stop() {
+        running = false;
+        scheduler.shutdown();
+        List<CompletableFuture<Void>> ends = new ArrayList<>(probes.ends());
+        attemptsByHandler.values().forEach(attempts -> ends.addAll(attempts.ends()));
+        KeyedTasks.await(ends, SHUTDOWN_TIMEOUT);
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    /** Stops after {@link BranchDrain}, so that the branches that end during the drain still get their calls. */
+    @Override
+    public int getPhase() {
+        return SmartLifecycle.DEFAULT_PHASE - 768;
+    }
+}

@@ -1,0 +1,48 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.internal.branch.CommitGate;
+import io.assent.protocol.HeuristicKind;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.message.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Acknowledges COMMIT only after all committed actions of the transaction have been confirmed (rule R6). Until then,
+ * the coordinator reports the transaction as COMMITTING and retries the message.
+ */
+public final class ConfirmationGate implements CommitGate {
+
+    /** Short, because the request that carries the COMMIT waits too. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private final ActionJournal journal;
+    private final ActionWorker worker;
+
+    /** Creates the gate for one participant. */
+    public ConfirmationGate(ActionJournal journal, ActionWorker worker) {
+        this.journal = journal;
+        this.worker = worker;
+    }
+
+    @Override
+    public Optional<Reply> review(Reply.Acknowledged acknowledgement) {
+        TransactionId transaction = acknowledgement.transaction();
+        List<PendingAction> unconfirmed = unconfirmed(transaction);
+        if (!unconfirmed.isEmpty()) {
+            KeyedTasks.await(worker.complete(unconfirmed), MAX_WAIT);
+            unconfirmed = unconfirmed(transaction);
+        }
+        if (unconfirmed.stream().anyMatch(PendingAction::failed)) {
+            return Optional.of(new Reply.Heuristic(transaction, acknowledgement.branch(), HeuristicKind.HAZARD));
+        }
+        return unconfirmed.isEmpty() ? Optional.of(acknowledgement) : Optional.empty();
+    }
+
+    private List<PendingAction> unconfirmed(TransactionId transaction) {
+        return journal.ofTransaction(transaction).stream()
+                .filter(PendingAction::committed)
+                .toList();
+    }
+}

@@ -1,0 +1,88 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.action.ActionHandler;
+import io.assent.participant.action.Actions;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Ties actions to the local Spring transaction, for tests that disable the SDK. Nothing is stored, and confirm or cancel
+ * is called once, when that transaction completes.
+ */
+public final class LocalActions implements Actions {
+
+    private final ActionHandlers handlers;
+
+    /** Creates the entry point for these handlers. */
+    public LocalActions(ActionHandlers handlers) {
+        this.handlers = handlers;
+    }
+
+    @Override
+    @SuppressWarnings({"unchecked", "NullAway"}) // The value is the one that this handler returned.
+    public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
+        NamedHandler named = handlers.of(handler);
+        Completion completion = new Completion(named, named.writeArgument(argument));
+        if (!TransactionSynchronizationManager.isActualTransactionActive()
+                || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new IllegalTransactionStateException("The action \"" + named.name()
+                    + "\" requires a read-write transaction. Run it in a @Branch or @DistributedTransactional method.");
+        }
+        TransactionSynchronizationManager.registerSynchronization(completion);
+        return (R) completion.reserve();
+    }
+
+    private static final class Completion implements TransactionSynchronization {
+
+        private final UUID id = UUID.randomUUID();
+        private final NamedHandler handler;
+        private final String argument;
+        private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
+        private @Nullable String result;
+
+        Completion(NamedHandler handler, String argument) {
+            this.handler = handler;
+            this.argument = argument;
+        }
+
+        @Nullable
+        Object reserve() {
+            Object value = handler.reserve(id, argument);
+            result = handler.resultType().write(value);
+            return value;
+        }
+
+        @Override
+        public void savepoint(Object savepoint) {
+            laterSavepoints.add(savepoint);
+        }
+
+        @Override
+        public void savepointRollback(Object savepoint) {
+            if (!laterSavepoints.contains(savepoint)) {
+                result = null;
+            }
+        }
+
+        /** Unlike the exceptions of {@link #afterCompletion}, a failure here reaches the test. */
+        @Override
+        public void afterCommit() {
+            if (result != null) {
+                handler.confirm(id, argument, result);
+            }
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            if (result == null || status == STATUS_ROLLED_BACK) {
+                handler.cancel(id, argument);
+            }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.action.ActionHandler;
+import io.assent.participant.internal.action.ActionInterceptor.Step;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls a handler bean with values that are read from JSON. All three of its methods therefore receive the same
+ * argument, and a value that does not survive storage is noticed in {@code reserve} rather than after the commit.
+ */
+record NamedHandler(
+        String name,
+        ActionHandler<Object, @Nullable Object> bean,
+        StoredType argumentType,
+        StoredType resultType,
+        List<ActionInterceptor> interceptors) {
+
+    /**
+     * Returns the argument as JSON.
+     *
+     * @throws IllegalArgumentException if it is null or cannot be stored
+     */
+    String writeArgument(@Nullable Object argument) {
+        if (argument == null) {
+            throw new IllegalArgumentException(argumentType.description() + " must not be null.");
+        }
+        return argumentType.write(argument);
+    }
+
+    @Nullable
+    Object reserve(UUID id, String argument) {
+        AtomicReference<@Nullable Object> result = new AtomicReference<>();
+        call(0, Step.RESERVE, id, () -> result.set(bean.reserve(id, readArgument(argument))));
+        return result.get();
+    }
+
+    void confirm(UUID id, String argument, String result) {
+        call(0, Step.CONFIRM, id, () -> bean.confirm(id, readArgument(argument), resultType.read(result)));
+    }
+
+    void cancel(UUID id, String argument) {
+        call(0, Step.CANCEL, id, () -> bean.cancel(id, readArgument(argument)));
+    }
+
+    private Object readArgument(String argument) {
+        return Objects.requireNonNull(argumentType.read(argument));
+    }
+
+    private void call(int next, Step step, UUID id, Runnable method) {
+        if (next == interceptors.size()) {
+            method.run();
+        } else {
+            interceptors.get(next).intercept(name, step, id, () -> call(next + 1, step, id, method));
+        }
+    }
+}
