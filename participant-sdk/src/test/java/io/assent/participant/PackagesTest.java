@@ -109,6 +109,7 @@ class PackagesTest {
         assertThat(classesIn(internal)
                         .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
                         .filter(type -> !type.getPackageName().endsWith(".autoconfigure"))
+                        .filter(type -> !type.getName().endsWith("ActionInterceptor$Step")) // For assent-test.
                         .filter(needed.negate()))
                 .isEmpty();
     }

@@ -140,12 +140,18 @@ public final class ParticipantAutoConfiguration {
 
     @Bean
     ParticipantMessages assentParticipantMessages(
-            Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes, ObjectProvider<CommitGate> gate) {
-        return new MessageHandler(branches, incarnations, horizons, directVotes, gate.getIfAvailable(() -> CommitGate.OPEN));
+            Branches branches,
+            Incarnations incarnations,
+            HorizonTracker horizons,
+            DirectVotes directVotes,
+            ObjectProvider<CommitGate> gate) {
+        return new MessageHandler(
+                branches, incarnations, horizons, directVotes, gate.getIfAvailable(() -> CommitGate.OPEN));
     }
 
     @Bean
-    ParticipantIdentity assentIdentity(ParticipantProperties properties, EndpointUrl url, BranchResource resource, ApplicationContext context) {
+    ParticipantIdentity assentIdentity(
+            ParticipantProperties properties, EndpointUrl url, BranchResource resource, ApplicationContext context) {
         String fallback = properties.fallbackUrl() == null ? null : EndpointUrl.forBaseUrl(properties.fallbackUrl());
         // A one-phase commit has no acknowledgement that the gate could delay (rule R6).
         boolean gated = context.getBeanNamesForType(CommitGate.class, true, false).length > 0;

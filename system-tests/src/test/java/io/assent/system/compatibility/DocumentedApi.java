@@ -22,6 +22,7 @@ final class DocumentedApi {
      */
     private static final List<String> PACKAGES = List.of(
             "io.assent.participant",
+            "io.assent.participant.action",
             "io.assent.participant.facts",
             "io.assent.participant.initiator",
             "io.assent.protocol",

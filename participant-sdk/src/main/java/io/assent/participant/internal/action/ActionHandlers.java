@@ -96,6 +96,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     }
 
     private static StartupRefusedException unusable(String name, String problem, String remedy) {
-        return new StartupRefusedException("Unable to use the action handler \"" + name + "\": it " + problem + ".", remedy);
+        return new StartupRefusedException(
+                "Unable to use the action handler \"" + name + "\": it " + problem + ".", remedy);
     }
 }

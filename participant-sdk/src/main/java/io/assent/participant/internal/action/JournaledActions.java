@@ -44,8 +44,7 @@ public final class JournaledActions implements Actions {
             journal.writeResult(unit.access(), intent, handler.resultType().write(result));
         } catch (RuntimeException | Error e) {
             // The row may exist although the caller sees a failure, so this work must not commit.
-            unit.access()
-                    .recordViolation("the result of the action \"" + handler.name() + "\" was not stored: " + e);
+            unit.access().recordViolation("the result of the action \"" + handler.name() + "\" was not stored: " + e);
             throw e;
         }
         return result;

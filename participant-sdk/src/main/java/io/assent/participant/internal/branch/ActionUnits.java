@@ -104,7 +104,8 @@ public final class ActionUnits {
                 .filter(unit -> unit.hasStarted() && !unit.isCompleted())
                 .filter(unit -> unit.branch().work().filter(Work::writing).isPresent())
                 .map(WritingUnit::new)
-                .orElseThrow(() -> rejection(action, "outside the branch", "Annotate the calling method with @Branch."));
+                .orElseThrow(
+                        () -> rejection(action, "outside the branch", "Annotate the calling method with @Branch."));
     }
 
     /** The unit commits even if the work throws, so that the caller decides whether that aborts the transaction. */

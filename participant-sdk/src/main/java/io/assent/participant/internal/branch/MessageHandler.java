@@ -55,7 +55,11 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
      * @param directVotes sends votes to acceptors
      */
     public MessageHandler(
-            Branches branches, Incarnations incarnations, HorizonTracker horizons, DirectVotes directVotes, CommitGate commitGate) {
+            Branches branches,
+            Incarnations incarnations,
+            HorizonTracker horizons,
+            DirectVotes directVotes,
+            CommitGate commitGate) {
         this.branches = branches;
         this.incarnations = incarnations;
         this.horizons = horizons;
@@ -118,7 +122,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
         // The reply may have to wait for a unit of work to end, so do not block here.
         CompletableFuture<Void> unused = pendingReply.thenAccept(reply -> {
-            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original)).flatMap(original -> passGate(message, original));
+            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original))
+                    .flatMap(original -> passGate(message, original));
             inProgress.remove(key);
             result.complete(finalReply);
         });

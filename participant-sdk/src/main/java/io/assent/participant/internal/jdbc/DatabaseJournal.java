@@ -171,8 +171,8 @@ final class DatabaseJournal implements ActionJournal {
         String id = action.id().toString();
         String update = "UPDATE " + intents + " SET attempts = attempts + 1, next_attempt_at = " + NUMBER + BY_KEY
                 + " AND failed = 0 AND attempts = " + NUMBER;
-        String query = "SELECT a.argument_json, r.result_json" + fromBoth
-                + " WHERE a.transaction_id = ? AND a.action_id = ?";
+        String query =
+                "SELECT a.argument_json, r.result_json" + fromBoth + " WHERE a.transaction_id = ? AND a.action_id = ?";
         return write("claim an action", connection -> {
             String attempts = Integer.toString(action.attempts());
             if (Sql.execute(connection, update, millis(nextAttemptAt), transaction, id, attempts) == 0) {

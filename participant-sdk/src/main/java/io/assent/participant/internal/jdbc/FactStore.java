@@ -308,7 +308,8 @@ final class FactStore {
         return Sql.execute(connection, "DELETE" + own + "IN (?" + ", ?".repeat(ids.size() - 1) + ")", values);
     }
 
-    private void insert(Connection connection, TransactionId transaction, String fact, Duration lockTimeout) throws SQLException {
+    private void insert(Connection connection, TransactionId transaction, String fact, Duration lockTimeout)
+            throws SQLException {
         dialect.insert(
                 connection,
                 lockTimeout,

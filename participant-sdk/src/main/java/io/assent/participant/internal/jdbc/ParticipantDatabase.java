@@ -45,7 +45,11 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param access creates the access of a unit of work to its branch
      * @param journal its actions, usable only after {@link ParticipantDatabase#prepareJournal}
      */
-    public record Opened(BranchResource resource, Ledger ledger, Function<ResourceBranch, BranchAccess> access, ActionJournal journal) {}
+    public record Opened(
+            BranchResource resource,
+            Ledger ledger,
+            Function<ResourceBranch, BranchAccess> access,
+            ActionJournal journal) {}
 
     private final String participant;
     private final WatchedDataSource dataSource;
@@ -127,7 +131,11 @@ public final class ParticipantDatabase implements AutoCloseable {
         DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
         ledger.open();
         dataSource.bindToParticipant(traits);
-        return new Opened(resource, ledger, branch -> BranchSession.forUnit(branch, traits), new DatabaseJournal(pool.spares(), dialect, traits, resource.facts()));
+        return new Opened(
+                resource,
+                ledger,
+                branch -> BranchSession.forUnit(branch, traits),
+                new DatabaseJournal(pool.spares(), dialect, traits, resource.facts()));
     }
 
     /**

@@ -73,7 +73,8 @@ public enum Schema {
                 if (left == 0) {
                     throw new StartupRefusedException(
                             "Unable to create the participant's tables: " + e.getMessage(),
-                            "Grant the database user permission to create tables, or run the script classpath:" + tables.script(dialect) + " and set assent.participant.schema=validate.");
+                            "Grant the database user permission to create tables, or run the script classpath:"
+                                    + tables.script(dialect) + " and set assent.participant.schema=validate.");
                 }
             }
         }
@@ -118,7 +119,8 @@ public enum Schema {
             } catch (SQLException e) {
                 throw new StartupRefusedException(
                         "The participant's table " + table + " is missing or cannot be read (" + e.getMessage() + ").",
-                        "Run the script classpath:" + tables.script(dialect) + ", or set assent.participant.schema=create.");
+                        "Run the script classpath:" + tables.script(dialect)
+                                + ", or set assent.participant.schema=create.");
             }
         }
     }

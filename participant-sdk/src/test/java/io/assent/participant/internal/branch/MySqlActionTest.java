@@ -1,0 +1,13 @@
+package io.assent.participant.internal.branch;
+
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.FullTierTest;
+
+@FullTierTest
+class MySqlActionTest extends SharedActionContract {
+
+    @Override
+    DatabaseServer server() {
+        return DatabaseServer.mySql();
+    }
+}

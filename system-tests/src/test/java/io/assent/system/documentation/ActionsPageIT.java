@@ -1,0 +1,238 @@
+package io.assent.system.documentation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
+import io.assent.system.PlainHttp;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import io.assent.system.documentation.PaymentProvider.State;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Compiles the example of the page on actions, and runs it with a coordinator and an unreliable payment provider. */
+@SystemTest
+class ActionsPageIT {
+
+    private static final Path PAGE = Path.of("..", "docs", "developing", "actions.md");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(\\w+)\n(.*?)^```");
+
+    /** The bank's libraries that the example does not have. */
+    private static final Pattern UNUSED_LIBRARY = Pattern.compile(
+            ".*(jpa|hibernate|data-commons|spring-orm|aspect|validation|actuator|health|micrometer-(core|metrics|jakarta)).*");
+
+    @TempDir
+    static Path directory;
+
+    @AutoClose
+    private static ServerGroup servers;
+
+    @AutoClose
+    private static PaymentProvider provider;
+
+    private static String transactions;
+    private static Server shop;
+
+    @BeforeAll
+    static void start() throws IOException {
+        provider = new PaymentProvider();
+        servers = new ServerGroup(directory);
+        Server coordinator = servers.startCoordinator(TestJars.coordinator().program());
+        transactions = coordinator.url() + "/v1/transactions";
+        List<String> program = List.of("-cp", compileExample(), "example.Shop");
+        servers.awaitReady();
+        shop = servers.start(
+                "shop",
+                Ports.freeUrl(),
+                program,
+                List.of(
+                        "--assent.coordinators=" + coordinator.url(),
+                        "--provider.url=" + provider.url(),
+                        "--spring.datasource.url=jdbc:h2:file:" + directory.resolve("shop") + ";DB_CLOSE_ON_EXIT=FALSE",
+                        "--assent.actions.scan-interval=100ms"));
+        awaitShop();
+    }
+
+    /** Returns the example's class path. */
+    private static String compileExample() throws IOException {
+        Path classes = Files.createDirectory(directory.resolve("classes"));
+        String classPath;
+        try (Stream<Path> jars = Files.list(TestJars.bank().libraries())) {
+            classPath = Stream.concat(
+                            Stream.of(classes),
+                            jars.filter(jar -> !UNUSED_LIBRARY
+                                    .matcher(jar.getFileName().toString())
+                                    .matches()))
+                    .map(Path::toString)
+                    .collect(Collectors.joining(File.pathSeparator));
+        }
+        List<String> arguments =
+                new ArrayList<>(List.of("-parameters", "-proc:none", "-cp", classPath, "-d", classes.toString()));
+        for (MatchResult block : BLOCK.matcher(Files.readString(PAGE)).results().toList()) {
+            String name = switch (block.group(1)) {
+                case "java" -> block.group(2).replaceFirst("(?s).*?\\bclass (\\w+).*", "$1.java");
+                case "sql" -> "schema.sql";
+                default -> "application.properties";
+            };
+            Path file = Files.writeString(classes.resolve(name), block.group(2));
+            if (name.endsWith(".java")) {
+                arguments.add(file.toString());
+            }
+        }
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+                .isZero();
+        return classPath;
+    }
+
+    private static void awaitShop() {
+        shop.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(shop.url() + "/orders") == 200);
+    }
+
+    @AfterEach
+    void providerSawOnlyValidRequests() {
+        assertThat(provider.violations()).isEmpty();
+    }
+
+    @Test
+    void orderIsCapturedBeforeTheResponse() {
+        assertThat(order("valid").statusCode()).isEqualTo(200);
+
+        assertThat(provider.holdsOf("valid")).containsExactly(State.CAPTURED);
+        assertThat(orders()).contains("\"valid\"");
+    }
+
+    @Test
+    void declinedCardLeavesNoOrder() {
+        assertThat(order(PaymentProvider.DECLINED).statusCode()).isEqualTo(500);
+
+        awaitHold(PaymentProvider.DECLINED, State.VOIDED);
+        assertThat(orders()).doesNotContain(PaymentProvider.DECLINED);
+    }
+
+    @Test
+    void refusedCaptureFailsTheInitiatorAndNeedsAttention() {
+        assertThat(order(PaymentProvider.EXPIRED).statusCode()).isEqualTo(500);
+
+        Polling.until(
+                "the transaction needs attention",
+                Timeouts.CONDITION,
+                () -> get(transactions + "?attention=ANY").contains("HEURISTIC"));
+        assertThat(provider.holdsOf(PaymentProvider.EXPIRED)).containsExactly(State.HELD);
+        assertThat(orders()).contains(PaymentProvider.EXPIRED);
+    }
+
+    @Test
+    void everyProtocolCompletesItsActionsAfterTheShopIsKilled() {
+        List<String> committed = new ArrayList<>();
+        for (Protocol protocol : Protocol.values()) {
+            String slow = begin(protocol);
+            commit(slow, order(PaymentProvider.SLOW + protocol, "Assent-Transaction", slow));
+            committed.add(transactions + "/" + slow);
+
+            String late = begin(protocol);
+            Thread.ofVirtual()
+                    .uncaughtExceptionHandler((thread, killedShop) -> {})
+                    .start(() -> order(PaymentProvider.LATE + protocol, "Assent-Transaction", late));
+            awaitHold(PaymentProvider.LATE + protocol, State.UNKNOWN);
+        }
+        committed.forEach(url -> awaitState(url, "COMMITTING"));
+        Polling.until(
+                "the branches have committed",
+                Timeouts.CONDITION,
+                () -> Stream.of(Protocol.values())
+                        .allMatch(protocol -> orders().contains(PaymentProvider.SLOW + protocol)));
+        committed.forEach(url -> assertThat(get(url)).contains("\"state\":\"COMMITTING\""));
+
+        shop.kill();
+        shop.start();
+        provider.releaseCaptures();
+        awaitShop();
+
+        committed.forEach(url -> awaitState(url, "COMMITTED"));
+        for (Protocol protocol : Protocol.values()) {
+            assertThat(provider.holdsOf(PaymentProvider.SLOW + protocol)).containsExactly(State.CAPTURED);
+            awaitHold(PaymentProvider.LATE + protocol, State.VOIDED);
+            assertThat(orders()).contains(PaymentProvider.SLOW + protocol).doesNotContain(PaymentProvider.LATE);
+        }
+    }
+
+    private static String begin(Protocol protocol) {
+        return post(transactions, "{\"timeout\":\"PT120S\",\"protocol\":\"" + protocol + "\"}")
+                .body()
+                .replaceAll(".*\"id\":\"([^\"]*)\".*", "$1");
+    }
+
+    /** Commits the branch that the response reports, without waiting for its acknowledgement. */
+    private static void commit(String transaction, HttpResponse<String> response) {
+        assertThat(response.statusCode()).isEqualTo(200);
+        String token = response.headers()
+                .firstValue("Assent-Branch")
+                .orElseThrow()
+                .replaceFirst(".*token=\"([^\"]*)\".*", "$1");
+        String request = """
+                {"await":"DECISION","branches":[{"participant":"shop","endpoint":"%s/assent/v1/branches",
+                "protocols":["TWO_PHASE","THREE_PHASE","PAXOS_COMMIT"],"token":"%s","calls":1}]}""".formatted(shop.url(), token);
+        assertThat(post(transactions + "/" + transaction + "/commit", request).body())
+                .contains("\"outcome\":\"COMMITTED\"");
+    }
+
+    private static HttpResponse<String> order(String card, String... headers) {
+        return post(shop.url() + "/orders/" + card, "{\"card\":\"" + card + "\",\"cents\":1999}", headers);
+    }
+
+    private static String orders() {
+        return get(shop.url() + "/orders");
+    }
+
+    private static void awaitHold(String card, State state) {
+        Polling.until(
+                "the hold of " + card + " is " + state,
+                Timeouts.CONDITION,
+                () -> provider.holdsOf(card).equals(List.of(state)));
+    }
+
+    /** The transaction's own state precedes those of its branches in the response. */
+    private static void awaitState(String url, String state) {
+        Polling.until(
+                url + " is " + state,
+                Timeouts.CONDITION,
+                () -> get(url).replaceFirst(".*?\"state\":\"(\\w+)\".*", "$1").equals(state));
+    }
+
+    private static String get(String url) {
+        try {
+            return PlainHttp.get(url).body();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static HttpResponse<String> post(String url, String json, String... headers) {
+        try {
+            return PlainHttp.post(url, json, headers);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
