@@ -144,7 +144,7 @@ final class Checker {
             case LogRecord.Acceptors r -> {}
             case LogRecord.Holders r -> {}
             case LogRecord.Version r -> {}
-            case LogRecord.Settled r -> settled(state, r.floor());
+            case LogRecord.Settled r -> settled(state);
             case LogRecord.Founded r -> {}
         }
     }
@@ -273,10 +273,10 @@ final class Checker {
     }
 
     /** From now on, every replica may report ABORTED for a transaction at or below the floor that it does not find. */
-    private void settled(GroupState state, Horizon floor) {
+    private void settled(GroupState state) {
         for (TransactionId id : born) {
             if (id.protocol().asksAcceptors()
-                    && floor.covers(id)
+                    && state.floor().covers(id)
                     && state.read(id) instanceof TransactionStatus.Absent) {
                 truth(id).ruledOut = true;
                 require(!truth(id).committed && !truth(id).aborted, "I22", truth(id), "settled before it was learned");
