@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.bank.account.AccountView;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.test.AssentTest;
 import io.assent.test.AssentTestInitializer;
 import io.assent.test.AssentTestKit;
@@ -24,7 +24,7 @@ import org.springframework.http.MediaType;
 import org.springframework.test.web.servlet.client.RestTestClient;
 
 /** Transfers between two banks in the JVM of the test. Bank A holds the payer's account and initiates them. */
-@SystemTest
+@FullTierTest
 @AssentTest(properties = {"assent.participant.id=bank-a", "spring.datasource.url=jdbc:h2:mem:bank-a"})
 class TransferIT {
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.protocol.SystemTest;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.protocol.Protocol;
@@ -18,6 +19,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.dao.DuplicateKeyException;
 
 /** The faults and assertions of {@link AssentTestKit}. */
+@SystemTest
 class FaultsIT extends StoreFixture {
 
     @Autowired

@@ -2,6 +2,7 @@ package io.assent.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.EngineFilter;
@@ -11,6 +12,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /** Runs the {@link FaultyExamples} and checks how they fail. */
+@SystemTest
 class MistakesIT {
 
     private static TestExecutionSummary run(Class<?> tests) {

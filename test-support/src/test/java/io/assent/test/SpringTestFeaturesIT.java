@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.Mockito.doAnswer;
 import static org.mockito.Mockito.verify;
 
+import io.assent.protocol.SystemTest;
 import io.assent.participant.TransactionAbortedException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -20,6 +21,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
 import org.springframework.web.client.RestClient;
 
 /** {@link AssentTest} together with the other features of Spring's test support and JUnit. */
+@SystemTest
 class SpringTestFeaturesIT extends StoreFixture {
 
     @Autowired
