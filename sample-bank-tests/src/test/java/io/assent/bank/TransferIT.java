@@ -3,8 +3,8 @@ package io.assent.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.bank.account.AccountView;
-import io.assent.protocol.Protocol;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Protocol;
 import io.assent.test.AssentTest;
 import io.assent.test.AssentTestInitializer;
 import io.assent.test.AssentTestKit;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.protocol.SystemTest;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionView;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Socket;
@@ -48,7 +48,7 @@ class IsolationIT {
 
     /** The class path also has Spring Security and an {@code application.properties} with a secret and TLS. */
     @SystemTest
-@Test
+    @Test
     void theCoordinatorIgnoresTheApplicationsSettingsAndChangesNone(@TempDir Path directory) throws IOException {
         Path log = directory.resolve("application.log");
         Path logback = Files.writeString(directory.resolve("logback.xml"), """
