@@ -44,12 +44,15 @@ public final class AssentTestInitializer implements ApplicationContextInitialize
         Map<String, Object> overrides = Map.of(
                 "assent.enabled", "true",
                 "assent.coordinators", kit.coordinatorUrl().toString(),
+                "assent.actions.scan-interval", "200ms",
+                "assent.actions.max-retry-delay", "1s",
                 "server.address", "127.0.0.1",
                 "server.ssl.enabled", "false");
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("assentTest", overrides));
 
         ConfigurationPropertiesBindHandlerAdvisor ignoreDeployment = IgnoreDeployment::new;
         beans.registerSingleton("assentTestIgnoredProperties", ignoreDeployment);
+        beans.registerSingleton("assentTestActionFaults", new ActionFaults(kit));
         beans.registerSingleton(KIT_BEAN, kit);
         beans.addBeanPostProcessor(kit.participants());
         beans.addBeanPostProcessor(new BranchFaults(kit));

@@ -27,7 +27,7 @@ public final class AssentTestKit {
      * Makes the next operation that reaches the point fail. Each call arms one failure. The test fails if the point is
      * not reached.
      *
-     * @param name the participant ID
+     * @param name the participant ID or, for the points of an action, the bean name of its handler
      */
     public void failOnce(String name, Point point) {
         running().faults().arm(name, point, null);
@@ -37,7 +37,7 @@ public final class AssentTestKit {
      * Makes the next operation that reaches the point wait for the duration, or until the test method has ended. Each
      * call arms one delay. The test fails if the point is not reached.
      *
-     * @param name the participant ID
+     * @param name the participant ID or, for the points of an action, the bean name of its handler
      */
     public void delayOnce(String name, Point point, Duration delay) {
         running().faults().arm(name, point, requirePositive(delay, "delay"));
@@ -53,8 +53,8 @@ public final class AssentTestKit {
     }
 
     /**
-     * Waits for the transactions of this test to complete. A transaction is complete when it has an outcome, and all of
-     * its branches have committed or rolled back and have run their completion callbacks.
+     * Waits for the transactions of this test to complete. A transaction is complete when it has an outcome, its
+     * branches have ended and have run their completion callbacks, and its actions are confirmed or cancelled.
      *
      * @throws AssertionError if a transaction is incomplete after the timeout, or needs an operator to complete
      */

@@ -1,7 +1,10 @@
 package io.assent.test;
 
+import io.assent.participant.internal.action.ActionWorker;
+import io.assent.participant.internal.action.PendingAction;
 import io.assent.participant.internal.branch.Branches;
 import io.assent.protocol.TransactionId;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.stream.Stream;
@@ -10,32 +13,42 @@ import org.springframework.beans.factory.config.DestructionAwareBeanPostProcesso
 /** Tracks the participants of all open application contexts, and reports the work that they have yet to complete. */
 final class Participants implements DestructionAwareBeanPostProcessor {
 
-    private final Set<Branches> registries = new CopyOnWriteArraySet<>();
+    private final Set<Object> beans = new CopyOnWriteArraySet<>();
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (bean instanceof Branches branches) {
-            registries.add(branches);
+        if (requiresDestruction(bean)) {
+            beans.add(bean);
         }
         return bean;
     }
 
     @Override
     public boolean requiresDestruction(Object bean) {
-        return bean instanceof Branches;
+        return bean instanceof Branches || bean instanceof ActionWorker;
     }
 
     @Override
     public void postProcessBeforeDestruction(Object bean, String name) {
-        if (bean instanceof Branches branches) {
-            registries.remove(branches);
-        }
+        beans.remove(bean);
     }
 
-    /** Describes the work that remains for the transaction. The coordinator does not wait for rollbacks. */
-    Stream<String> pendingWork(TransactionId transaction) {
-        return registries.stream()
+    /** Returns the IDs of the participants whose branch is open or is running its callbacks. */
+    Stream<String> busyWith(TransactionId transaction) {
+        return beansOf(Branches.class)
                 .filter(branches -> !branches.isDoneWith(transaction))
-                .map(branches -> "the branch of \"" + branches.participant() + "\" is open or running its callbacks");
+                .map(Branches::participant);
+    }
+
+    /** Returns the incomplete actions. A paused context is skipped, because its database may have been stopped. */
+    List<PendingAction> actions() {
+        return beansOf(ActionWorker.class)
+                .filter(ActionWorker::isRunning)
+                .flatMap(worker -> worker.pending().stream())
+                .toList();
+    }
+
+    private <T> Stream<T> beansOf(Class<T> type) {
+        return beans.stream().filter(type::isInstance).map(type::cast);
     }
 }

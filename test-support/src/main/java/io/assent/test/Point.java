@@ -15,5 +15,23 @@ public enum Point {
     BEFORE_PREPARE,
 
     /** Before a participant commits its prepared branch. After a failure, the commit is retried. */
-    BEFORE_COMMIT
+    BEFORE_COMMIT,
+
+    /** Before an action handler's {@code reserve}. A failure is thrown to the caller, and the action is cancelled. */
+    BEFORE_RESERVE,
+
+    /** After an action handler's {@code reserve}. A failure loses the result, and the action is cancelled. */
+    AFTER_RESERVE,
+
+    /** Before an action handler's {@code confirm}. After a failure, the call is retried. */
+    BEFORE_CONFIRM,
+
+    /** After an action handler's {@code confirm}. After a failure, the handler is called a second time. */
+    AFTER_CONFIRM,
+
+    /** Before an action handler's {@code cancel}. After a failure, the call is retried. */
+    BEFORE_CANCEL,
+
+    /** After an action handler's {@code cancel}. After a failure, the handler is called a second time. */
+    AFTER_CANCEL
 }

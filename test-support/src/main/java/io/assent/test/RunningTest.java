@@ -1,11 +1,15 @@
 package io.assent.test;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.action.PendingAction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.TransactionView;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,41 +49,61 @@ final class RunningTest {
         Deadline until = Deadline.in(timeout);
         while (true) {
             List<TransactionView> transactions = transactions();
-            List<String> pending = transactions.stream()
-                    .flatMap(this::pendingWork)
-                    .limit(MAX_REPORTED)
-                    .toList();
+            List<String> pending = new ArrayList<>(
+                    transactions.stream().flatMap(this::pendingBranches).toList());
+            // After the branches, because an open branch can still add actions.
+            List<PendingAction> actions = actionsOf(transactions);
+            actions.stream().filter(action -> !action.failed()).forEach(action -> pending.add(describe(action)));
             // A callback may have begun another transaction just before it ended.
             if (pending.isEmpty() && transactions.equals(transactions())) {
-                transactions.forEach(this::assertNoHeuristics);
+                assertNoOperatorIsNeeded(transactions, actions);
                 return transactions;
             }
             if (until.isOver()) {
                 givenUp = timeout.compareTo(DEFAULT_TIMEOUT) >= 0;
-                List<String> causes = pending.isEmpty() ? List.of("New transactions keep beginning") : pending;
-                throw new AssertionError("The transactions of this test did not complete within " + timeout + ":\n  "
-                        + String.join("\n  ", causes));
+                throw failure(
+                        "did not complete within " + timeout,
+                        pending.isEmpty() ? List.of("New transactions keep beginning") : pending);
             }
             TestCoordinator.pauseBetweenPolls();
         }
     }
 
-    private Stream<String> pendingWork(TransactionView transaction) {
+    /** The coordinator does not wait for rollbacks or callbacks, so the participants are asked too. */
+    private Stream<String> pendingBranches(TransactionView transaction) {
         boolean finished = transaction.state().equals(transaction.outcome())
                 || !transaction.heuristics().isEmpty();
         Stream<String> atCoordinator = finished
                 ? Stream.empty()
                 : Stream.of("it is " + transaction.state() + ", with the branches " + transaction.branches());
-        return Stream.concat(atCoordinator, participants.pendingWork(TransactionId.parse(transaction.id())))
-                .map(work -> describe(transaction) + ": " + work);
+        Stream<String> atParticipants = participants
+                .busyWith(TransactionId.parse(transaction.id()))
+                .map(participant -> "the branch of \"" + participant + "\" is open or running its callbacks");
+        return Stream.concat(atCoordinator, atParticipants).map(work -> describe(transaction) + ": " + work);
     }
 
-    private void assertNoHeuristics(TransactionView transaction) {
-        if (!transaction.heuristics().isEmpty()) {
+    private List<PendingAction> actionsOf(List<TransactionView> transactions) {
+        Set<String> ids = transactions.stream().map(TransactionView::id).collect(Collectors.toSet());
+        return participants.actions().stream()
+                .filter(action -> ids.contains(action.transaction().toString()))
+                .toList();
+    }
+
+    private void assertNoOperatorIsNeeded(List<TransactionView> transactions, List<PendingAction> failedActions) {
+        Stream<String> heuristics = transactions.stream()
+                .filter(transaction -> !transaction.heuristics().isEmpty())
+                .map(transaction -> describe(transaction) + ": heuristic outcomes " + transaction.heuristics());
+        List<String> causes = Stream.concat(failedActions.stream().map(RunningTest::describe), heuristics)
+                .toList();
+        if (!causes.isEmpty()) {
             givenUp = true;
-            throw new AssertionError(describe(transaction) + " has heuristic outcomes, which an operator would have to"
-                    + " resolve: " + transaction.heuristics());
+            throw failure("cannot complete without an operator", causes);
         }
+    }
+
+    private static AssertionError failure(String summary, List<String> causes) {
+        return new AssertionError("The transactions of this test " + summary + ":\n  "
+                + causes.stream().limit(MAX_REPORTED).collect(Collectors.joining("\n  ")));
     }
 
     TransactionView assertOutcome(Outcome expected) {
@@ -98,6 +122,12 @@ final class RunningTest {
 
     private static String describe(TransactionView transaction) {
         return "Transaction " + transaction.id() + (transaction.name() == null ? "" : " (" + transaction.name() + ")");
+    }
+
+    private static String describe(PendingAction action) {
+        return "Transaction " + action.transaction() + ": the action \"" + action.handler() + "\" "
+                + (action.failed() ? "has failed permanently" : "is not confirmed or cancelled yet")
+                + (action.lastError() == null ? "" : ": " + action.lastError());
     }
 
     /** Ends the delays and waits for the transactions, so that none of them holds a lock when the test cleans up. */

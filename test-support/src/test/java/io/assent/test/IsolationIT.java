@@ -143,6 +143,8 @@ class IsolationIT {
         return Thread.getAllStackTraces().keySet().stream()
                 .map(Thread::getThreadGroup)
                 .filter(Objects::nonNull)
+                .map(ThreadGroup::getParent) // Ratis creates a child for each of its groups.
+                .filter(Objects::nonNull)
                 .filter(group -> group.getName().equals("assent-log-engine"))
                 .collect(Collectors.toSet());
     }

@@ -55,7 +55,19 @@ class SpringTestFeaturesIT extends StoreFixture {
         }
     }
 
-    /** Has a context of its own. Spring pauses the enclosing class's context in the meantime. */
+    /** The context cache makes these calls when another test class uses a different context in between. */
+    @Test
+    void aPausedContextAcceptsBranchesAfterItsRestart(AssentTestKit assent, ConfigurableApplicationContext context) {
+        context.pause();
+        context.restart();
+
+        sell("tea");
+
+        assent.assertCommitted();
+        assertThat(sales.items()).containsExactly("tea");
+    }
+
+    /** Has a context of its own. */
     @Nested
     @Order(1)
     class WithAMock {
@@ -88,7 +100,7 @@ class SpringTestFeaturesIT extends StoreFixture {
         }
 
         @Test
-        void theParticipantAcceptsBranchesAgain(AssentTestKit assent) {
+        void aFaultFromABeforeEachMethodFires(AssentTestKit assent) {
             sell("tea");
 
             assent.assertCommitted();

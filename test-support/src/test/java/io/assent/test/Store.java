@@ -19,7 +19,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** The application under test. Spring Security protects every path except {@code /sales}. */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({Store.Sales.class, Store.Mail.class})
+@Import({Store.Sales.class, Store.Mail.class, Payment.class})
 class Store {
 
     @Bean
