@@ -63,15 +63,15 @@ final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Restores all groups atomically. They are moved into place only after the marker names the new replica, so an
-     * interrupted restore starts over at the next startup.
+     * Restores all groups atomically. They are moved into place only after the marker names the new replica and their
+     * cluster version, so an interrupted restore starts over at the next startup.
      */
     private void restore() throws IOException {
         Path backups = topology.backups();
         if (backups != null) {
             Path staging = root.resolve("restored");
-            new ClusterRestore(topology, localReplica.id(), backups).write(staging);
-            newMarker(false, ClusterVersion.ORIGINAL, false).write(marker);
+            int version = new ClusterRestore(topology, localReplica.id(), backups).write(staging);
+            newMarker(false, version, false).write(marker);
             FileSystemUtils.deleteRecursively(groupsDirectory());
             DurableFiles.moveInto(staging, groupsDirectory());
         }
