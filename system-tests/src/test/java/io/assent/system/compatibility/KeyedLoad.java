@@ -1,0 +1,216 @@
+package io.assent.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.assent.launcher.Polling;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.api.Headers;
+import io.assent.system.PlainHttp;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Runs transactions with idempotency keys and two branches, one after another and under each protocol in turn, and
+ * verifies them later. Every fifth transaction is aborted. A request that fails is retried on the next node.
+ */
+final class KeyedLoad implements AutoCloseable {
+
+    private static final JsonMapper JSON = JsonMapper.shared();
+    private static final List<String> BRANCHES = List.of("bank", "shop");
+    private static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
+    private static final Duration PAUSE = Duration.ofMillis(40);
+    private static final int ABORT_INTERVAL = 5;
+
+    private final List<URI> nodes;
+    private final HttpServer participants;
+    private final AtomicInteger nextNode = new AtomicInteger();
+    private final List<Finished> finished = new CopyOnWriteArrayList<>();
+
+    /** One entry for each COMMIT that a branch has received: the transaction ID, a space and the branch. */
+    private final Set<String> commits = ConcurrentHashMap.newKeySet();
+
+    private CompletableFuture<Void> worker = CompletableFuture.completedFuture(null);
+    private volatile boolean running;
+
+    private record Finished(int number, String id, String outcome) {}
+
+    KeyedLoad(List<URI> nodes) throws IOException {
+        this.nodes = nodes;
+        participants = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        participants.createContext("/", this::reply);
+        participants.start();
+    }
+
+    /** Votes YES and acknowledges every other message. */
+    private void reply(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            ObjectNode response = JSON.createObjectNode();
+            ArrayNode replies = response.putArray("replies");
+            for (JsonNode message : JSON.readTree(exchange.getRequestBody()).path("messages")) {
+                String transaction = message.path("transaction").asString();
+                String branch = message.path("branch").asString();
+                ObjectNode reply =
+                        replies.addObject().put("transaction", transaction).put("branch", branch);
+                switch (message.path("type").asString()) {
+                    case "PREPARE" -> reply.put("type", "VOTE").put("vote", "YES");
+                    case "INQUIRE" -> reply.put("type", "STATE").put("state", "PREPARED");
+                    case "COMMIT" -> {
+                        commits.add(transaction + " " + branch);
+                        reply.put("type", "ACK");
+                    }
+                    default -> reply.put("type", "ACK");
+                }
+            }
+            byte[] body = JSON.writeValueAsBytes(response);
+            exchange.getResponseHeaders().set("Content-Type", "application/json");
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    void start() {
+        running = true;
+        worker = CompletableFuture.runAsync(
+                () -> {
+                    while (running) {
+                        runNext();
+                        Polling.pause(PAUSE);
+                    }
+                },
+                Thread::startVirtualThread);
+    }
+
+    /** Runs one transaction. Other callers may use this only while the load is stopped. */
+    void runNext() {
+        finished.add(run(finished.size()));
+    }
+
+    /** Waits for the transaction in progress, and rethrows any failure of the load. */
+    void stop() {
+        running = false;
+        worker.join();
+    }
+
+    /** Waits until further transactions have committed under every protocol. */
+    void awaitCommits() {
+        int from = finished.size();
+        Polling.until("a commit under every protocol", Timeouts.CONDITION, () -> {
+            worker.getNow(null);
+            return finished.stream()
+                            .skip(from)
+                            .filter(transaction -> transaction.outcome().equals("COMMITTED"))
+                            .map(transaction -> protocolOf(transaction.number()))
+                            .distinct()
+                            .count()
+                    == PROTOCOLS.size();
+        });
+    }
+
+    private static Protocol protocolOf(int number) {
+        return PROTOCOLS.get(number % PROTOCOLS.size());
+    }
+
+    private Finished run(int number) {
+        String id = begin(number).path("id").asString();
+        String endpoint = "http://127.0.0.1:" + participants.getAddress().getPort() + "/assent/v1/branches";
+        List<Map<String, Object>> branches = BRANCHES.stream()
+                .map(name -> Map.<String, Object>of(
+                        "participant", name, "endpoint", endpoint, "protocols", List.of(protocolOf(number))))
+                .toList();
+        boolean abort = number % ABORT_INTERVAL == 0;
+        String body = abort ? "{}" : JSON.writeValueAsString(Map.of("branches", branches));
+        String path = "/v1/transactions/" + id + (abort ? "/abort" : "/commit");
+        HttpResponse<String> response = retry(path, () -> post(path, body).filter(sent -> sent.statusCode() != 202));
+        if (response.statusCode() == 200) {
+            return new Finished(
+                    number, id, JSON.readTree(response.body()).path("outcome").asString());
+        }
+        assertThat(response.body()).contains("transaction-aborted");
+        return new Finished(number, id, "ABORTED");
+    }
+
+    private JsonNode begin(int number) {
+        String body = JSON.writeValueAsString(Map.of("protocol", protocolOf(number), "timeout", "PT2M"));
+        HttpResponse<String> response = retry(
+                "begin " + number, () -> post("/v1/transactions", body, Headers.IDEMPOTENCY_KEY, "key-" + number));
+        assertThat(response.statusCode()).as(response.body()).isIn(200, 201);
+        return JSON.readTree(response.body());
+    }
+
+    private static <T> T retry(String description, Supplier<Optional<T>> request) {
+        return Polling.untilPresent(description, Timeouts.CONDITION, PAUSE, request);
+    }
+
+    /** Posts to the next node. Returns empty if the request should be retried. */
+    private Optional<HttpResponse<String>> post(String path, String body, String... headers) {
+        URI node = nodes.get(nextNode.getAndIncrement() % nodes.size());
+        try {
+            return Optional.of(PlainHttp.post(node + path, body, headers))
+                    .filter(response -> response.statusCode() != 503);
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Verifies every transaction so far: its key returns its ID and its outcome, and either both branches have
+     * committed or neither has. The leader serves these requests from its own state.
+     */
+    void verify() {
+        assertThat(finished).isNotEmpty();
+        for (Finished transaction : finished) {
+            JsonNode repeated = retry(
+                    "the outcome of " + transaction,
+                    () -> Optional.of(begin(transaction.number()))
+                            .filter(view -> view.hasNonNull("outcome")
+                                    || !view.path("id").asString().equals(transaction.id())));
+            assertThat(Stream.of("id", "outcome")
+                            .map(field -> repeated.path(field).asString()))
+                    .containsExactly(transaction.id(), transaction.outcome());
+            List<String> branches = BRANCHES.stream()
+                    .map(branch -> transaction.id() + " " + branch)
+                    .toList();
+            if (transaction.outcome().equals("COMMITTED")) {
+                Polling.until(
+                        transaction + " reaches its branches", Timeouts.CONDITION, () -> commits.containsAll(branches));
+            } else {
+                assertThat(branches).noneMatch(commits::contains);
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        long committed = finished.stream()
+                .filter(transaction -> transaction.outcome().equals("COMMITTED"))
+                .count();
+        return finished.size() + " transactions, of which " + committed + " committed";
+    }
+
+    @Override
+    public void close() {
+        running = false;
+        participants.stop(0);
+    }
+}

@@ -1,0 +1,164 @@
+package io.assent.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
+import io.assent.protocol.SystemTest;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.FileSystemUtils;
+
+/** Upgrades the coordinators of a release under load, rolls back, upgrades again and raises the cluster version. */
+@SystemTest
+class RollingUpgradeIT {
+
+    private static final String INSTALLED_BY_CURRENT = "Installed the leader's snapshot";
+    private static final String INSTALLED_BY_RELEASE = "continues from the leader's snapshot";
+    private static final String NOT_RAISED = "The cluster version is lower than this release supports";
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @AutoClose
+    private UpgradeCluster cluster;
+
+    @AutoClose
+    private KeyedLoad load;
+
+    private final List<String> current = TestJars.coordinator().program();
+    private List<String> released;
+
+    private void startCluster(Release release, int size) throws IOException {
+        released = Jvm.jar(release.coordinatorJar());
+        cluster = new UpgradeCluster(directory, size);
+        cluster.startAll(released);
+        load = new KeyedLoad(cluster.urls());
+        load.start();
+        load.awaitCommits();
+    }
+
+    @Test
+    void singleNodeCanBeRolledBackUntilTheVersionIsRaised() throws IOException {
+        startCluster(new Release("92eda31"), 1);
+
+        cluster.replace(0, current);
+        cluster.awaitLog(0, NOT_RAISED);
+        cluster.awaitSnapshot(0);
+        cluster.replace(0, released);
+        load.stop();
+        load.verify();
+
+        cluster.replace(0, current);
+        assertThat(cluster.raiseVersion(0).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
+        cluster.awaitVersion(0, 1);
+        load.verify();
+        assertReleaseRefusesTheData(0);
+    }
+
+    @FullTierTest
+    @ParameterizedTest
+    @MethodSource("io.assent.system.compatibility.Release#all")
+    void threeNodesAreUpgradedUnderLoad(Release release) throws IOException {
+        startCluster(release, 3);
+        int last = cluster.leader(0);
+        int first = (last + 1) % 3;
+        int second = (last + 2) % 3;
+
+        stopUntilSnapshotIsNeeded(first, last);
+        cluster.start(first, current);
+        cluster.awaitLog(first, INSTALLED_BY_CURRENT);
+        assertRefused(cluster.raiseVersion(first), "node n" + last + " supports only version 0");
+        cluster.replace(second, current);
+        cluster.replace(last, current);
+        cluster.awaitLog(last, NOT_RAISED);
+
+        rollBack(second, last);
+        cluster.replace(second, current);
+        raiseWithACrash(first, last);
+        replaceLostNode(second, last);
+
+        load.awaitCommits();
+        load.stop();
+        // A new replica cannot recover PAXOS_COMMIT outcomes of earlier terms, so an original one goes first.
+        load.verify();
+        cluster.lead(second);
+        load.verify();
+        System.out.println("Upgraded from " + release + " with " + load);
+    }
+
+    /** Has the release open data that this build wrote, receive its snapshot, and then serve every key and outcome. */
+    private void rollBack(int node, int upgraded) {
+        cluster.lead(upgraded);
+        cluster.awaitSnapshot(node);
+        stopUntilSnapshotIsNeeded(node, upgraded);
+        assertRefused(cluster.raiseVersion(upgraded), "node n" + node + " did not respond");
+        cluster.start(node, released);
+        cluster.awaitLog(node, INSTALLED_BY_RELEASE);
+        cluster.lead(node);
+        load.awaitCommits();
+        load.verify();
+        assertThat(cluster.status(upgraded).path("version").asInt(-1)).isZero();
+    }
+
+    private void raiseWithACrash(int node, int witness) {
+        assertThat(cluster.raiseVersion(node).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
+        cluster.process(node).kill();
+        cluster.start(node, current);
+        cluster.awaitVersion(witness, 1);
+        assertThat(cluster.raiseVersion(witness).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
+        cluster.awaitSnapshot(cluster.leader(witness));
+    }
+
+    /**
+     * Stops a follower until the leader has purged an entry that it lacks. The load pauses for the stop, so that the
+     * very first such purge ends the wait. A leader postpones further purges while it tries to send a snapshot.
+     */
+    private void stopUntilSnapshotIsNeeded(int follower, int leader) {
+        load.stop();
+        cluster.process(follower).close();
+        load.runNext();
+        long segment = cluster.newestSegment(leader);
+        load.start();
+        cluster.awaitPurge(leader, segment);
+    }
+
+    /** The release can neither open the node's data nor join without it. This build then completes the join. */
+    private void replaceLostNode(int node, int witness) throws IOException {
+        assertReleaseRefusesTheData(node);
+        FileSystemUtils.deleteRecursively(cluster.dataOf(node));
+        String join = "--assent.cluster.join=" + cluster.urls().get(witness);
+
+        cluster.launch(node, released, join);
+        cluster.awaitLog(node, "the cluster has version 1");
+        cluster.process(node).kill();
+
+        cluster.start(node, current, join);
+        cluster.awaitLog(node, INSTALLED_BY_CURRENT);
+        assertThat(cluster.dataOf(node).resolve("node")).content().contains("version=1");
+    }
+
+    private void assertReleaseRefusesTheData(int node) {
+        cluster.process(node).close();
+        Server refusing = cluster.launch(node, released);
+        assertThat(refusing.awaitExit(Timeouts.CONDITION)).isTrue();
+        assertThat(cluster.log(node)).contains("APPLICATION FAILED TO START", "format 3");
+    }
+
+    private static void assertRefused(ResponseEntity<String> response, String obstacle) {
+        assertThat(response.getStatusCode()).as(response.getBody()).isEqualTo(HttpStatus.CONFLICT);
+        assertThat(response.getBody()).contains(obstacle);
+    }
+}

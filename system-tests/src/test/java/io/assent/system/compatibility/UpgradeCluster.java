@@ -1,0 +1,200 @@
+package io.assent.system.compatibility;
+
+import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.system.ServerGroup;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.client.RestClient;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Coordinator processes with one group, each of which can be restarted with another release. The nodes are numbered
+ * from 0. They take snapshots and purge their logs every few dozen entries.
+ */
+final class UpgradeCluster implements AutoCloseable {
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+    private static final String GROUP = "raft/61737365-6e74-0000-0000-000000000000";
+    private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?([0-9]+).*");
+    private static final Pattern SNAPSHOT = Pattern.compile("[a-z]+[.-][0-9]+_([0-9]+)");
+
+    private final Path directory;
+    private final ServerGroup servers;
+    private final ClusterClient client = new ClusterClient(REQUEST_TIMEOUT);
+    private final RestClient http = ClusterClient.restClient(REQUEST_TIMEOUT)
+            .defaultStatusHandler(status -> true, (request, response) -> {})
+            .build();
+    private final List<URI> urls = new ArrayList<>();
+    private final List<String> properties = new ArrayList<>(List.of(
+            "--assent.raft.snapshot.threshold=20",
+            "--assent.raft.segment.size=4KB",
+            "--assent.raft.segment.preallocated=4KB",
+            "--assent.raft.space.ballast=0B"));
+    private final Map<Integer, Server> latest = new ConcurrentHashMap<>();
+    private int starts;
+
+    UpgradeCluster(Path directory, int size) {
+        this.directory = directory;
+        this.servers = new ServerGroup(directory);
+        List<Integer> ports = Ports.free(2 * size);
+        for (int node = 0; node < size; node++) {
+            urls.add(URI.create("http://127.0.0.1:" + ports.get(node)));
+            String prefix = "--assent.cluster.nodes[" + node + "].";
+            properties.add(prefix + "id=n" + node);
+            properties.add(prefix + "url=" + urls.get(node));
+            properties.add(prefix + "raft=127.0.0.1:" + ports.get(size + node));
+        }
+    }
+
+    List<URI> urls() {
+        return List.copyOf(urls);
+    }
+
+    Path dataOf(int node) {
+        return directory.resolve("n" + node);
+    }
+
+    /** Starts a node without waiting for it. Every start has a log file of its own. */
+    Server launch(int node, List<String> program, String... arguments) {
+        List<String> all = new ArrayList<>(properties);
+        all.addAll(List.of("--assent.node.id=n" + node, "--assent.node.data-dir=" + dataOf(node)));
+        all.addAll(List.of(arguments));
+        Server server = servers.start(++starts + "-n" + node, urls.get(node), program, all);
+        latest.put(node, server);
+        return server;
+    }
+
+    void startAll(List<String> program) {
+        IntStream.range(0, urls.size()).forEach(node -> launch(node, program));
+        latest.values().forEach(client::awaitReady);
+    }
+
+    void start(int node, List<String> program, String... arguments) {
+        client.awaitReady(launch(node, program, arguments));
+    }
+
+    /** Stops a node gracefully and starts it with the given program. */
+    void replace(int node, List<String> program) {
+        process(node).close();
+        start(node, program);
+    }
+
+    /** Returns the node's most recent process. */
+    Server process(int node) {
+        return Objects.requireNonNull(latest.get(node));
+    }
+
+    /** Returns the log of the node's most recent process. */
+    String log(int node) {
+        try {
+            return Files.readString(process(node).log());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void awaitLog(int node, String text) {
+        process(node).awaitReady(Timeouts.CONDITION, () -> log(node).contains(text));
+    }
+
+    /** Returns the leader according to the given node. */
+    int leader(int witness) {
+        String leader = Polling.untilPresent("a leader", Timeouts.CONDITION, () -> client.leader(process(witness)));
+        return Integer.parseInt(leader.substring(1));
+    }
+
+    /** Transfers leadership to a node. The current leader must run this build. */
+    void lead(int node) {
+        Polling.until("n" + node + " leads", Timeouts.CONDITION, () -> {
+            int leader = leader(node);
+            if (leader != node) {
+                http.post()
+                        .uri(urls.get(leader) + "/v1/cluster/groups/0/leader")
+                        .contentType(MediaType.APPLICATION_JSON)
+                        .body(Map.of("node", "n" + node))
+                        .retrieve()
+                        .toBodilessEntity();
+            }
+            return leader == node;
+        });
+    }
+
+    JsonNode status(int node) {
+        return http.get().uri(urls.get(node) + "/v1/cluster").retrieve().requiredBody(JsonNode.class);
+    }
+
+    ResponseEntity<String> raiseVersion(int node) {
+        return http.patch()
+                .uri(urls.get(node) + "/v1/cluster")
+                .contentType(MediaType.APPLICATION_JSON)
+                .body(Map.of("version", 1))
+                .retrieve()
+                .toEntity(String.class);
+    }
+
+    void awaitVersion(int node, int version) {
+        Polling.until(
+                "n" + node + " shows version " + version,
+                Timeouts.CONDITION,
+                () -> status(node).path("version").asInt(-1) == version);
+    }
+
+    /** Waits until the node has a snapshot that is newer than all of its current ones. */
+    void awaitSnapshot(int node) {
+        long newest = indexes(node, "sm", SNAPSHOT).max().orElse(-1);
+        Polling.until(
+                "n" + node + " takes a snapshot",
+                Timeouts.CONDITION,
+                () -> indexes(node, "sm", SNAPSHOT).anyMatch(index -> index > newest));
+    }
+
+    /** Returns the first index of the node's newest log segment. */
+    long newestSegment(int node) {
+        return indexes(node, "current", SEGMENT).max().orElseThrow();
+    }
+
+    /** Waits until the node has purged the log segment that starts at the given index. */
+    void awaitPurge(int node, long segment) {
+        Polling.until(
+                "n" + node + " purges the segment at " + segment,
+                Timeouts.CONDITION,
+                () -> indexes(node, "current", SEGMENT).allMatch(index -> index > segment));
+    }
+
+    /** Returns the log indexes in the names of the files in one of the group's directories. */
+    private LongStream indexes(int node, String subdirectory, Pattern name) {
+        try (Stream<Path> files = Files.list(dataOf(node).resolve(GROUP).resolve(subdirectory))) {
+            return LongStream.of(files.map(file -> name.matcher(String.valueOf(file.getFileName())))
+                    .filter(Matcher::matches)
+                    .mapToLong(matcher -> Long.parseLong(matcher.group(1)))
+                    .toArray());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        servers.close();
+    }
+}
