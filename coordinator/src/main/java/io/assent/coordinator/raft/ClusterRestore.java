@@ -4,6 +4,7 @@ import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.store.DiskFacts;
 import io.assent.protocol.IncarnationKey;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
@@ -41,17 +42,20 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
      * Writes the Ratis storage of all restored groups.
      *
      * @param directory the target directory; any remains of an interrupted restore are deleted
+     * @return the highest cluster version of the groups
      * @throws StartupRefusedException if a backup is missing or unusable
      */
-    void write(Path directory) throws IOException {
+    int write(Path directory) throws IOException {
         checkGroups();
         FileSystemUtils.deleteRecursively(directory);
+        int version = ClusterVersion.ORIGINAL;
         for (Topology.Group group : topology.groups()) {
-            write(
-                    group.number(),
-                    directory.resolve(GroupLog.idOf(group.number()).getUuid().toString()));
+            Path target =
+                    directory.resolve(GroupLog.idOf(group.number()).getUuid().toString());
+            version = Math.max(version, write(group.number(), target));
         }
         DurableFiles.forceTree(directory);
+        return version;
     }
 
     private void checkGroups() throws IOException {
@@ -82,7 +86,8 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         }
     }
 
-    private void write(int group, Path directory) throws IOException {
+    /** Writes the storage of one group, and returns its cluster version. */
+    private int write(int group, Path directory) throws IOException {
         Path file = backups.resolve(BackupFile.nameOf(group));
         Path scratch = directory.resolve("backup");
         Snapshot backup = unpack(file, scratch.resolve("unpacked"));
@@ -90,6 +95,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         // The store is only rewritten here, so it needs no large cache, and a failure surfaces as an exception.
         DiskFacts.Settings settings =
                 new DiskFacts.Settings(StoreSettings.directoryOf(topology), CACHE_BYTES, failure -> {});
+        int version;
         try (GroupStore store = load(group, file, backup, scratch.resolve("store"), settings)) {
             GroupState state = store.state();
             LogRecord.Founded previous = state.founded();
@@ -99,6 +105,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
                                 + (previous == null ? "an empty group" : "group " + state.group()) + ".",
                         "Name each backup after its group.");
             }
+            version = state.version();
             state.foundAnew(nextIncarnation(previous));
             GroupStore.Capture capture = store.capture(position);
             store.flush();
@@ -115,6 +122,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         // Record a vote for this replica in the backup's term, so that the first term it can lead is the next one.
         Files.writeString(current.resolve("raft-meta"), "term=" + position.getTerm() + "\nvotedFor=" + replica + "\n");
         Files.write(current.resolve("raft-meta.conf"), configurationAt(position).toByteArray());
+        return version;
     }
 
     private static Snapshot unpack(Path file, Path directory) {
