@@ -1,0 +1,138 @@
+package io.assent.system.compatibility;
+
+import java.util.ArrayList;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.CleanupMode;
+import java.util.concurrent.CompletableFuture;
+import java.nio.file.Files;
+import io.assent.protocol.FullTierTest;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.io.IOException;
+import io.assent.launcher.Jvm;
+import io.assent.system.KeyedCommits;
+import java.util.List;
+import java.nio.file.Path;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.system.ServerGroup;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import io.assent.system.TestJars;
+import java.net.URI;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Kills a coordinator while it converts the data of a release, takes a checkpoint, or installs a snapshot. */
+@FullTierTest
+class SnapshotKillIT {
+
+    private static final String GROUP = "raft/61737365-6e74-0000-0000-000000000000";
+    private static final String STAGING = "snapshot.part";
+    private static final int MAX_KILLS = 10;
+    private static final List<String> FREQUENT_SNAPSHOTS = List.of(
+            "--assent.raft.snapshot.threshold=40", "--assent.raft.segment.size=16KB", "--assent.raft.segment.preallocated=4KB");
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    @AutoClose
+    private ServerGroup servers;
+
+    private final KeyedCommits commits = new KeyedCommits();
+
+    @BeforeEach
+    void createGroup() {
+        servers = new ServerGroup(directory);
+    }
+
+    @Test
+    void killsDuringImportConversionAndCheckpointsLoseNothing() throws Exception {
+        Path data = directory.resolve("data");
+        List<String> arguments = new ArrayList<>(FREQUENT_SNAPSHOTS);
+        arguments.add("--assent.node.data-dir=" + data);
+        Server released = servers.start("released", Ports.freeUrl(), Jvm.jar(new Release("79a2395").coordinatorJar()), arguments);
+        commits.commit(released, 100);
+        released.kill();
+
+        Server node = servers.start("current", Ports.freeUrl(), TestJars.coordinator().program(), arguments);
+        assertThat(commits.killWhenFileAppears(node, node, data.resolve("store/0/0"), "CURRENT")).isTrue();
+        node.start();
+        commits.assertKnownTo(node);
+
+        // The first checkpoint follows the new version at once. It is attempted again after each start.
+        CompletableFuture<?> raised = CompletableFuture.runAsync(() -> raiseVersion(node), Thread::startVirtualThread);
+        assertThat(commits.killWhenFileAppears(released, node, data.resolve(GROUP).resolve(STAGING), "checkpoint.")).isTrue();
+        raised.join();
+        assertThat(data.resolve(GROUP).resolve("sm").toFile().list()).allMatch(name -> name.startsWith("snapshot."));
+        node.start();
+        commits.assertKnownTo(node);
+
+        for (int i = 0; i < 3; i++) {
+            commits.commit(node, 30);
+            killDuring(node, node, data.resolve(GROUP).resolve(STAGING), "checkpoint.");
+            commits.assertKnownTo(node);
+        }
+    }
+
+    private static void raiseVersion(Server node) {
+        HttpRequest request = HttpRequest.newBuilder(node.url().resolve("/v1/cluster"))
+                .header("Content-Type", "application/json")
+                .method("PATCH", HttpRequest.BodyPublishers.ofString("{\"version\":1}"))
+                .build();
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            // The node may be killed before it responds.
+            http.sendAsync(request, HttpResponse.BodyHandlers.discarding()).exceptionally(failure -> null).join();
+        }
+    }
+
+    @Test
+    void aKillDuringTheInstallationOfASnapshotLosesNothing() throws IOException {
+        List<Server> nodes = startCluster();
+        Server follower = nodes.getLast();
+        Path group = directory.resolve(follower.name()).resolve(GROUP);
+        commits.commit(nodes.getFirst(), 50);
+        follower.kill();
+        commits.commit(nodes.getFirst(), 200);
+
+        follower.start();
+        assertThat(commits.killWhenFileAppears(nodes.getFirst(), follower, group.resolve("tmp"), "snapshot-")).isTrue();
+        follower.start();
+
+        commits.assertKnownTo(follower);
+        assertThat(Files.readString(follower.log())).contains("Installed the leader's snapshot");
+        follower.kill();
+        follower.start();
+        commits.assertKnownTo(follower);
+    }
+
+    /** Kills and restarts the victim until a kill has interrupted the work on the file. */
+    private void killDuring(Server coordinator, Server victim, Path parent, String prefix) {
+        boolean interrupted = false;
+        for (int kills = 0; kills < MAX_KILLS && !interrupted; kills++) {
+            interrupted = commits.killWhenFileAppears(coordinator, victim, parent, prefix);
+            victim.start();
+            commits.commit(coordinator, 1);
+        }
+        assertThat(interrupted).isTrue();
+    }
+
+    private List<Server> startCluster() {
+        List<URI> urls = Stream.generate(Ports::freeUrl).limit(3).toList();
+        List<String> cluster = new ArrayList<>(FREQUENT_SNAPSHOTS);
+        for (int i = 0; i < urls.size(); i++) {
+            String node = "--assent.cluster.nodes[" + i + "].";
+            cluster.addAll(List.of(node + "id=n" + i, node + "url=" + urls.get(i), node + "raft=127.0.0.1:" + Ports.free()));
+        }
+        List<Server> nodes = new ArrayList<>();
+        for (int i = 0; i < urls.size(); i++) {
+            List<String> arguments = new ArrayList<>(cluster);
+            arguments.addAll(List.of("--assent.node.id=n" + i, "--assent.node.data-dir=" + directory.resolve("n" + i)));
+            nodes.add(servers.start("n" + i, urls.get(i), TestJars.coordinator().program(), arguments));
+        }
+        servers.awaitReady();
+        return nodes;
+    }
+}
