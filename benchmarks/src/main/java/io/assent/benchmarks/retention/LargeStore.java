@@ -33,6 +33,7 @@ final class LargeStore implements AutoCloseable {
 
     private static final int RATE = 1_000;
     private static final int SAMPLES = 1_000;
+    private static final int HEAP_SAMPLES = 6;
     private static final double MB = 1e6;
 
     private final Settings settings;
@@ -93,7 +94,7 @@ final class LargeStore implements AutoCloseable {
         report.section(
                 "A full store",
                 "One coordinator with a 512 MB heap restarts after kill -9, and then commits " + RATE
-                        + " keyed transactions per second. Its live heap is measured after the warm-up and a checkpoint.",
+                        + " keyed transactions per second. Its live heap is the mean of samples that each follow a checkpoint.",
                 table(keys, empty, full));
     }
 
@@ -134,9 +135,7 @@ final class LargeStore implements AutoCloseable {
         double ready = (System.nanoTime() - begin) / 1e9;
         load(workload, RATE / 4, settings.warmUp().dividedBy(2));
         load(workload, RATE, settings.warmUp());
-        checkpoint();
-        http.closeIdle();
-        double heap = Java.liveBytes(node.pid()) / MB;
+        double heap = meanHeap();
         load(workload, RATE, settings.ramp());
         CheckpointLatency commits = new CheckpointLatency(workload);
         load(commits, RATE, time);
@@ -147,6 +146,18 @@ final class LargeStore implements AutoCloseable {
                 Footprint.residentBytes(node.pid()) / MB,
                 DiskUse.megabytes(data.resolve("raft"), data.resolve("store")),
                 commits.split(Files.readAllLines(node.log())));
+    }
+
+    /** Averages over a few samples, because the log's cache grows until a segment is full and is then released. */
+    private double meanHeap() throws IOException {
+        double sum = 0;
+        for (int i = 0; i < HEAP_SAMPLES; i++) {
+            load(workload, RATE, settings.ramp());
+            checkpoint();
+            http.closeIdle();
+            sum += Java.liveBytes(node.pid()) / MB;
+        }
+        return sum / HEAP_SAMPLES;
     }
 
     private void load(Workload transactions, int rate, Duration time) {
