@@ -85,7 +85,7 @@ final class LogRecovery {
                 throw damaged(last, "entries up to " + (acknowledged - 1) + " were acknowledged");
             } else if (last.tail() == Tail.DAMAGED) {
                 throw damaged(last, "that part of the file had been synced");
-            } else if (watermark.isEmpty()) {
+            } else if (watermark.isEmpty() && last.tail() != Tail.CUT_OFF) {
                 throw damaged(
                         last,
                         "the entry may have been acknowledged, because " + directory.resolve(LogWatermark.FILE_NAME)

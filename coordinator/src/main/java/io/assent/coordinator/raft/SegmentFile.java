@@ -60,7 +60,9 @@ record SegmentFile(
     enum Tail {
         /** Nothing, or only zeros. */
         EMPTY,
-        /** Invalid bytes that an interrupted write can explain. */
+        /** The beginning of an entry that the end of the file cuts off. Releases up to 79a2395 ignore it. */
+        CUT_OFF,
+        /** Other invalid bytes that an interrupted write can explain. */
         INVALID,
         /** Invalid bytes that must have been synced, because the segment was closed or written further afterwards. */
         DAMAGED
@@ -109,6 +111,8 @@ record SegmentFile(
         Tail tail;
         if (next == declaredNext || isZero(bytes, offset)) {
             tail = Tail.EMPTY;
+        } else if (declaredNext == OPEN && hasHeader && isCutOff(bytes, offset) && !containsEntry(bytes, offset, next)) {
+            tail = Tail.CUT_OFF;
         } else {
             // The header is synced on its own, before any entry is written.
             long afterSync = hasHeader ? next + MAX_UNSYNCED_ENTRIES : first;
@@ -132,6 +136,16 @@ record SegmentFile(
                     : null;
         } catch (IOException e) {
             return null; // The bytes are not a length or not an entry.
+        }
+    }
+
+    private static boolean isCutOff(byte[] bytes, int offset) {
+        CodedInputStream in = CodedInputStream.newInstance(bytes, offset, bytes.length - offset);
+        try {
+            long length = in.readRawVarint32();
+            return offset + in.getTotalBytesRead() + length + Integer.BYTES > bytes.length;
+        } catch (IOException e) {
+            return offset + in.getTotalBytesRead() == bytes.length; // The file ends within the length.
         }
     }
 

@@ -149,11 +149,15 @@ class LogRecoveryTest {
     }
 
     @Test
-    void withoutAWatermarkOnlyAnIntactLogOpens() throws IOException {
+    void withoutAWatermarkOnlyWhatReleasedVersionsAcceptOpens() throws IOException {
         Files.write(current.resolve("log_inprogress_0"), preallocated(encode(0, 3)));
         assertThat(recover(-1)).isEqualTo(3);
 
-        Files.write(current.resolve("log_inprogress_0"), Arrays.copyOf(encode(0, 4), encode(0, 3).length + 9));
+        byte[] cutOff = Arrays.copyOf(encode(0, 4), encode(0, 3).length + 9);
+        Files.write(current.resolve("log_inprogress_0"), cutOff);
+        assertThat(recover(-1)).isEqualTo(3);
+
+        Files.write(current.resolve("log_inprogress_0"), preallocated(cutOff));
         assertRefused(-1).withMessageContaining("may have been acknowledged");
 
         Files.delete(current.resolve("log_inprogress_0"));
