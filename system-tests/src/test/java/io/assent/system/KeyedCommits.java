@@ -1,22 +1,23 @@
 package io.assent.system;
 
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.time.Duration;
-import java.net.http.HttpResponse;
-import java.io.IOException;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.Optional;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import java.util.stream.Stream;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Commits transactions with idempotency keys, and verifies later that the coordinators still know all of them. */
 public final class KeyedCommits {
@@ -88,7 +89,8 @@ public final class KeyedCommits {
         assertThat(idsByKey).isNotEmpty();
         idsByKey.forEach((key, id) -> Polling.until(id + " is known to " + node.name(), Timeouts.CONDITION, () -> {
             try {
-                String local = PlainHttp.get(node.url() + "/v1/transactions/" + id + "?consistency=local").body();
+                String local = PlainHttp.get(node.url() + "/v1/transactions/" + id + "?consistency=local")
+                        .body();
                 assertThat(local).doesNotContain("ABORTED", "expired");
                 String repeated = begin(node, key);
                 assertThat(repeated).isIn(id, "");
@@ -101,7 +103,8 @@ public final class KeyedCommits {
 
     /** Returns the id of the transaction, or an empty string if the request was rejected. */
     private static String begin(Server coordinator, String key) throws IOException {
-        HttpResponse<String> response = PlainHttp.post(coordinator.url() + "/v1/transactions", "{}", "Idempotency-Key", key);
+        HttpResponse<String> response =
+                PlainHttp.post(coordinator.url() + "/v1/transactions", "{}", "Idempotency-Key", key);
         Matcher id = ID.matcher(response.body());
         return response.statusCode() / 100 == 2 && id.find() ? id.group(1) : "";
     }

@@ -111,7 +111,10 @@ record SegmentFile(
         Tail tail;
         if (next == declaredNext || isZero(bytes, offset)) {
             tail = Tail.EMPTY;
-        } else if (declaredNext == OPEN && hasHeader && isCutOff(bytes, offset) && !containsEntry(bytes, offset, next)) {
+        } else if (declaredNext == OPEN
+                && hasHeader
+                && isCutOff(bytes, offset)
+                && !containsEntry(bytes, offset, next)) {
             tail = Tail.CUT_OFF;
         } else {
             // The header is synced on its own, before any entry is written.

@@ -1,29 +1,30 @@
 package io.assent.system.compatibility;
 
-import java.util.ArrayList;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.io.CleanupMode;
-import java.util.concurrent.CompletableFuture;
-import java.nio.file.Files;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Jvm;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
+import io.assent.system.KeyedCommits;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.io.IOException;
-import io.assent.launcher.Jvm;
-import io.assent.system.KeyedCommits;
-import java.util.List;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import io.assent.launcher.Ports;
-import io.assent.launcher.Server;
-import io.assent.system.ServerGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import io.assent.system.TestJars;
-import java.net.URI;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a coordinator while it converts the data of a release, takes a checkpoint, or installs a snapshot. */
 @FullTierTest
@@ -33,7 +34,9 @@ class SnapshotKillIT {
     private static final String STAGING = "snapshot.part";
     private static final int MAX_KILLS = 10;
     private static final List<String> FREQUENT_SNAPSHOTS = List.of(
-            "--assent.raft.snapshot.threshold=40", "--assent.raft.segment.size=16KB", "--assent.raft.segment.preallocated=4KB");
+            "--assent.raft.snapshot.threshold=40",
+            "--assent.raft.segment.size=16KB",
+            "--assent.raft.segment.preallocated=4KB");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
@@ -53,18 +56,23 @@ class SnapshotKillIT {
         Path data = directory.resolve("data");
         List<String> arguments = new ArrayList<>(FREQUENT_SNAPSHOTS);
         arguments.add("--assent.node.data-dir=" + data);
-        Server released = servers.start("released", Ports.freeUrl(), Jvm.jar(new Release("79a2395").coordinatorJar()), arguments);
+        Server released =
+                servers.start("released", Ports.freeUrl(), Jvm.jar(new Release("79a2395").coordinatorJar()), arguments);
         commits.commit(released, 100);
         released.kill();
 
-        Server node = servers.start("current", Ports.freeUrl(), TestJars.coordinator().program(), arguments);
-        assertThat(commits.killWhenFileAppears(node, node, data.resolve("store/0/0"), "CURRENT")).isTrue();
+        Server node =
+                servers.start("current", Ports.freeUrl(), TestJars.coordinator().program(), arguments);
+        assertThat(commits.killWhenFileAppears(node, node, data.resolve("store/0/0"), "CURRENT"))
+                .isTrue();
         node.start();
         commits.assertKnownTo(node);
 
         // The first checkpoint follows the new version at once. It is attempted again after each start.
         CompletableFuture<?> raised = CompletableFuture.runAsync(() -> raiseVersion(node), Thread::startVirtualThread);
-        assertThat(commits.killWhenFileAppears(released, node, data.resolve(GROUP).resolve(STAGING), "checkpoint.")).isTrue();
+        assertThat(commits.killWhenFileAppears(
+                        released, node, data.resolve(GROUP).resolve(STAGING), "checkpoint."))
+                .isTrue();
         raised.join();
         assertThat(data.resolve(GROUP).resolve("sm").toFile().list()).allMatch(name -> name.startsWith("snapshot."));
         node.start();
@@ -84,7 +92,9 @@ class SnapshotKillIT {
                 .build();
         try (HttpClient http = HttpClient.newHttpClient()) {
             // The node may be killed before it responds.
-            http.sendAsync(request, HttpResponse.BodyHandlers.discarding()).exceptionally(failure -> null).join();
+            http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
+                    .exceptionally(failure -> null)
+                    .join();
         }
     }
 
@@ -98,7 +108,8 @@ class SnapshotKillIT {
         commits.commit(nodes.getFirst(), 200);
 
         follower.start();
-        assertThat(commits.killWhenFileAppears(nodes.getFirst(), follower, group.resolve("tmp"), "snapshot-")).isTrue();
+        assertThat(commits.killWhenFileAppears(nodes.getFirst(), follower, group.resolve("tmp"), "snapshot-"))
+                .isTrue();
         follower.start();
 
         commits.assertKnownTo(follower);
@@ -124,7 +135,8 @@ class SnapshotKillIT {
         List<String> cluster = new ArrayList<>(FREQUENT_SNAPSHOTS);
         for (int i = 0; i < urls.size(); i++) {
             String node = "--assent.cluster.nodes[" + i + "].";
-            cluster.addAll(List.of(node + "id=n" + i, node + "url=" + urls.get(i), node + "raft=127.0.0.1:" + Ports.free()));
+            cluster.addAll(
+                    List.of(node + "id=n" + i, node + "url=" + urls.get(i), node + "raft=127.0.0.1:" + Ports.free()));
         }
         List<Server> nodes = new ArrayList<>();
         for (int i = 0; i < urls.size(); i++) {

@@ -7,6 +7,7 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.protocol.TransactionId;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
@@ -15,6 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
+import javax.transaction.xa.Xid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
@@ -115,8 +117,7 @@ final class XaDatabase implements BranchResource {
                             xid -> BranchXid.transactionOf(xid, participant)
                                     .filter(wanted)
                                     .isPresent(),
-                            xid -> facts.row(spare.connection(), TransactionId.ofBytes(xid.getGlobalTransactionId()))
-                                    .isPresent())
+                            xid -> hasCommittedRow(spare.connection(), xid))
                     .stream()
                     .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
                     .collect(Collectors.toSet());
@@ -125,6 +126,22 @@ final class XaDatabase implements BranchResource {
             XAException failure = new XAException(XAException.XAER_RMERR);
             failure.initCause(e);
             throw failure;
+        }
+    }
+
+    /** The connection has the isolation level of the application's pool, which may show a prepared branch's row. */
+    private boolean hasCommittedRow(Connection connection, Xid xid) throws SQLException {
+        boolean dirty = connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED;
+        if (dirty) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        }
+        try {
+            return facts.row(connection, TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                    .isPresent();
+        } finally {
+            if (dirty) {
+                connection.setTransactionIsolation(Connection.TRANSACTION_READ_UNCOMMITTED);
+            }
         }
     }
 

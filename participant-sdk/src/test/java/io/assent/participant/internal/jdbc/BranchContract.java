@@ -147,6 +147,17 @@ abstract class BranchContract {
     }
 
     @Test
+    void aPoolThatReadsUncommittedRowsDoesNotTakeAPreparedBranchForAnEndedOne() throws SQLException {
+        TransactionId transaction = transaction();
+        ResourceBranch branch = prepared(transaction);
+        try (Engine dirty = new Engine(url, 2, "TRANSACTION_READ_UNCOMMITTED")) {
+            assertThat(dirty.database().prepared()).contains(transaction);
+        }
+        assertThat(branch.commitPrepared()).isTrue();
+        assertThat(committed(transaction)).isTrue();
+    }
+
+    @Test
     void preparedWorkIsSeenWhenItIsCommittedAndNotBefore() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = prepared(transaction);

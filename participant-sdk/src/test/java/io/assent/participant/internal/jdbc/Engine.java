@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** One instance of a participant at a database: its pools, its facts, and the branches that it opens. */
@@ -26,6 +27,12 @@ final class Engine implements AutoCloseable {
     }
 
     Engine(String url, int connections) throws SQLException {
+        this(url, connections, null);
+    }
+
+    /** Creates an instance whose pool has the named isolation level, or the database's default if it is null. */
+    Engine(String url, int connections, @Nullable String isolation) throws SQLException {
+        pool.setTransactionIsolation(isolation);
         pool.setJdbcUrl(url);
         pool.setUsername(DatabaseServer.USER);
         pool.setPassword(DatabaseServer.PASSWORD);
