@@ -46,7 +46,7 @@ public record CommitMember(
     }
 
     /** Returns whether the branches and the members have exactly the same participants. */
-    public static boolean nameAll(List<CommitMember> branches, List<Member> members) {
+    public static boolean haveSameParticipants(List<CommitMember> branches, List<Member> members) {
         List<Member> listed =
                 branches.stream().map(b -> Member.of(b.participant(), "")).toList();
         return Member.sameParticipants(listed, members);
@@ -79,7 +79,7 @@ public record CommitMember(
      * endpoint. The votes of these additional branches are discarded. Invalid entries are skipped, so they never
      * prevent an abort.
      */
-    public static List<Member> united(List<Member> enlisted, List<CommitMember> listed) {
+    public static List<Member> membersToNotify(List<Member> enlisted, List<CommitMember> listed) {
         List<Member> all = new ArrayList<>(enlisted);
         for (CommitMember branch : listed) {
             Member added = find(all, branch.participant()) == null ? branch.toMember() : null;

@@ -287,7 +287,7 @@ final class Leader {
         if (!isContactingParticipants(role.phase())) {
             return;
         }
-        Step step = role.on(new CoordinatorEvent.Looked(state().read(role.id())), context.now());
+        Step step = role.on(new CoordinatorEvent.StatusRead(state().read(role.id())), context.now());
         if (step.next().settled()) {
             outbox.withdraw(role);
             driver.advance(entry, step);
@@ -323,7 +323,7 @@ final class Leader {
             return;
         }
         String key = begin.key();
-        GroupState.KeyedBegin earlier = key == null ? null : state().begunUnder(key);
+        GroupState.KeyedBegin earlier = key == null ? null : state().findByKey(key);
         if (earlier != null) {
             boolean sameDigest = earlier.digest().equals(begin.digest());
             // The key's holder may be the only one who knows this transaction, so recover its outcome from the

@@ -107,7 +107,7 @@ final class Outbox implements Delivery.Listener {
 
     /** Withdraws a transaction's outstanding messages to the selected participants. */
     void withdraw(CoordinatorRole role, Predicate<String> participants) {
-        for (Message message : role.owed()) {
+        for (Message message : role.pendingMessages()) {
             role.member(message.branch())
                     .filter(member -> participants.test(member.participant()))
                     .ifPresent(member -> withdraw(member.endpoint(), message));
@@ -136,7 +136,7 @@ final class Outbox implements Delivery.Listener {
     void requeueBacklog(String endpoint) {
         for (TransactionTable.Entry entry : table.takeBacklog(endpoint, MAX_REQUEUED)) {
             CoordinatorRole role = entry.role();
-            for (Message message : role.owed()) {
+            for (Message message : role.pendingMessages()) {
                 role.member(message.branch())
                         .filter(m -> m.endpoint().equals(endpoint))
                         .ifPresent(m -> add(m, message));

@@ -52,7 +52,7 @@ public record Situation(
                 waits,
                 waits == Waits.ACKNOWLEDGEMENTS && role.decidedAt() != 0 ? role.decidedAt() : phaseSince,
                 waits == Waits.ACCEPTORS
-                        ? role.asked().stream()
+                        ? role.pendingRequests().stream()
                                 .map(call -> call.replica())
                                 .distinct()
                                 .toList()
@@ -91,7 +91,7 @@ public record Situation(
         Waits waits = switch (open.phase()) {
             case ENROLLED -> open.members() == null ? Waits.NOBODY : Waits.VOTES;
             case ONE_PHASE -> Waits.OUTCOME;
-            case COMMITTED -> open.owing().isEmpty() ? Waits.NOBODY : Waits.ACKNOWLEDGEMENTS;
+            case COMMITTED -> open.unacknowledgedMembers().isEmpty() ? Waits.NOBODY : Waits.ACKNOWLEDGEMENTS;
             case ABORTED -> Waits.NOBODY;
         };
         boolean unfinished = view.outcome() == null || waits != Waits.NOBODY;

@@ -80,7 +80,7 @@ final class StateResponses {
             case Request.Resolve resolve ->
                 isResolved(resolve.event(), known, transaction) ? null : RequestRefusal.NOTHING_TO_RESOLVE;
             case Request.Commit commit ->
-                known.committedOthersThan(commit.branches()) ? RequestRefusal.BRANCH_MISMATCH : null;
+                known.committedWithOtherBranches(commit.branches()) ? RequestRefusal.BRANCH_MISMATCH : null;
         };
     }
 

@@ -190,7 +190,7 @@ public record Transaction(
         State state = switch (open.phase()) {
             case ENROLLED -> open.members() == null ? State.ACTIVE : State.PREPARING;
             case ONE_PHASE -> State.PREPARING;
-            case COMMITTED -> open.owing().isEmpty() ? State.COMMITTED : State.COMMITTING;
+            case COMMITTED -> open.unacknowledgedMembers().isEmpty() ? State.COMMITTED : State.COMMITTING;
             case ABORTED -> State.ABORTED;
         };
         List<Member> members = open.members() == null ? List.of() : open.members();

@@ -153,7 +153,7 @@ final class TransactionDriver {
         entry.setRole(next, context.now());
         step.append().forEach(pipeline::add);
         step.send().forEach(message -> outbox.add(next, message));
-        protocols.of(next.id().protocol()).sendRequests(next.id(), step.ask());
+        protocols.of(next.id().protocol()).sendRequests(next.id(), step.requests());
         if (next.phase() == Phase.DEPOSED) {
             deposed = true;
             return;

@@ -57,7 +57,7 @@ final class AcceptorCalls {
     void start(TransactionId id, List<ReplicaRequest> requests) {
         for (ReplicaRequest request : requests) {
             if (request instanceof AcceptorCall call && retryCounts.putIfAbsent(new PendingCall(id, call), 0) == null) {
-                if (call.patient()) {
+                if (call.delayed()) {
                     scheduled.add(new ScheduledCall(leader.now() + RELAY_DELAY_MILLIS, new PendingCall(id, call)));
                 } else {
                     send(new PendingCall(id, call));
@@ -94,7 +94,7 @@ final class AcceptorCalls {
     /** Returns whether the role still needs the call, and stops tracking the call if it does not. */
     private boolean isStillNeeded(PendingCall pendingCall) {
         CoordinatorRole role = leader.role(pendingCall.transaction());
-        boolean needed = role != null && role.asked().contains(pendingCall.call());
+        boolean needed = role != null && role.pendingRequests().contains(pendingCall.call());
         if (!needed) {
             retryCounts.remove(pendingCall);
         }

@@ -128,9 +128,9 @@ public final class PaxosCommit implements CommitProtocol {
     private void handleReply(TransactionId id, AcceptorCall call, AcceptorReply reply) {
         CoordinatorRole role = leader.role(id);
         if (role != null) {
-            leader.advance(role.on(new CoordinatorEvent.Consulted(call, reply), leader.now()));
+            leader.advance(role.on(new CoordinatorEvent.ReplicaReplied(call, reply), leader.now()));
             if (reply instanceof AcceptorReply.Rejected rejected && rejected.reason() == AcceptorReply.Reason.SEALED) {
-                fence.isInTheWay(id);
+                fence.scheduleSealFor(id);
             }
         }
     }

@@ -106,7 +106,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
                         "Name each backup after its group.");
             }
             version = state.version();
-            state.foundAnew(nextIncarnation(previous));
+            state.restoreAs(nextIncarnation(previous));
             GroupStore.Capture capture = store.capture(position);
             store.flush();
             store.write(capture, directory.resolve("sm"));

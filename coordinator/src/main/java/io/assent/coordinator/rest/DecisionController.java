@@ -130,7 +130,7 @@ final class DecisionController {
             case COMMITTED, ABORTED -> {
                 Transaction known = group.show(decision.id(), outcome);
                 yield Optional.of(
-                        outcome.committedOthersThan(decision.members())
+                        outcome.committedWithOtherBranches(decision.members())
                                 ? new LeaderAnswer.Refused(RequestRefusal.BRANCH_MISMATCH, known)
                                 : new LeaderAnswer.Shown(known, false));
             }

@@ -69,7 +69,8 @@ final class BacklogMetrics implements MeterBinder {
     private static double pendingBranches(Group group) {
         return group.isLedHere()
                 ? group.state().open().stream()
-                        .mapToInt(transaction -> transaction.owing().size())
+                        .mapToInt(transaction ->
+                                transaction.unacknowledgedMembers().size())
                         .sum()
                 : 0;
     }

@@ -76,7 +76,7 @@ class CheckpointTest {
         assertThat(committed).isNotEmpty().allSatisfy(id -> {
             assertThat(state.read(id))
                     .isEqualTo(new TransactionStatus.Finished(Outcome.COMMITTED, MemberVote.of(Records.members())));
-            assertThat(state.begunUnder("key-" + id)).isEqualTo(new GroupState.KeyedBegin(id, "digest"));
+            assertThat(state.findByKey("key-" + id)).isEqualTo(new GroupState.KeyedBegin(id, "digest"));
         });
     }
 

@@ -125,7 +125,7 @@ class StoredFactsTest {
                     Births.born(1 + random.nextInt((int) term), Math.max(0, step % 1_000 / 4 - random.nextInt(40)));
             String key = "key-" + random.nextInt(30);
             assertThat(actual.read(id)).as(seed).isEqualTo(expected.read(id));
-            assertThat(actual.begunUnder(key)).as(seed).isEqualTo(expected.begunUnder(key));
+            assertThat(actual.findByKey(key)).as(seed).isEqualTo(expected.findByKey(key));
             if (random.nextInt(15) == 0) {
                 if (frozen) {
                     facts.flush();

@@ -76,7 +76,7 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
      * Returns whether the record contains all acknowledgements received so far, as opposed to a single one that an
      * operator supplied.
      */
-    public boolean isAllIn(LogRecord.OfTransaction record) {
+    public boolean areAllContainedIn(LogRecord.OfTransaction record) {
         return record instanceof LogRecord.Acknowledged r && r.participants().containsAll(acknowledged);
     }
 

@@ -100,21 +100,21 @@ public sealed interface CoordinatorEvent {
     /**
      * A record that this leader submitted was applied on this node.
      *
-     * @param fact the result of applying the record
-     * @param standing the open transaction after the record was applied, or null if there is none
+     * @param appliedResult the result of applying the record
+     * @param current the open transaction after the record was applied, or null if there is none
      */
     record Applied(
             LogRecord.OfTransaction record,
-            ApplyResult fact,
-            @Nullable OpenTransaction standing) implements CoordinatorEvent {}
+            ApplyResult appliedResult,
+            @Nullable OpenTransaction current) implements CoordinatorEvent {}
 
     /** A replica responded to a {@link ReplicaRequest}. */
-    record Consulted(ReplicaRequest asked, ReplicaRequest.Answer answer) implements CoordinatorEvent {}
+    record ReplicaReplied(ReplicaRequest request, ReplicaRequest.Answer answer) implements CoordinatorEvent {}
 
     /**
      * The leader read the transaction's status from its applied state, because records from an earlier leader may have
      * finished the transaction (L7). The caller must deliver this event periodically, and whenever a participant
      * reports that it has forgotten the transaction.
      */
-    record Looked(TransactionStatus standing) implements CoordinatorEvent {}
+    record StatusRead(TransactionStatus status) implements CoordinatorEvent {}
 }

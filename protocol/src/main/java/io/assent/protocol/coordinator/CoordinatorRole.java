@@ -52,10 +52,10 @@ public interface CoordinatorRole {
     }
 
     /** Returns all messages that still need to be delivered to members in this state. */
-    List<Message> owed();
+    List<Message> pendingMessages();
 
     /** Returns all outstanding requests that this state makes to replicas outside the log. */
-    default List<ReplicaRequest> asked() {
+    default List<ReplicaRequest> pendingRequests() {
         return List.of();
     }
 

@@ -71,7 +71,7 @@ public record Participation(
     public static Participation repeat(CoordinatorRole role, @Nullable List<CommitMember> branches) {
         List<Member> members = role.members();
         boolean same = branches == null
-                || CommitMember.nameAll(branches, members)
+                || CommitMember.haveSameParticipants(branches, members)
                         && CommitMember.merge(branches, members, role.id().protocol()) != null;
         if (!same) {
             return new Participation(members, null, AbortReason.of(AbortReason.Code.BRANCH_MISMATCH));

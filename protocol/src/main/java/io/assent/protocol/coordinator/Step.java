@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param append the records to submit to the log, in this order; their results come back as
  *     {@link CoordinatorEvent.Applied} events
  * @param send the new messages to deliver, each to the branch that it names
- * @param ask the new requests to send to replicas outside the log
+ * @param requests the new requests to send to replicas outside the log
  * @param refusal the reason for rejecting the request that caused the event, or null; a rejected request has no effect
  */
 public record Step(
         CoordinatorRole next,
         List<LogRecord.OfTransaction> append,
         List<Message> send,
-        List<ReplicaRequest> ask,
+        List<ReplicaRequest> requests,
         @Nullable RequestRefusal refusal) {
 
     /** Creates a step without replica requests. */
@@ -44,9 +44,9 @@ public record Step(
             CoordinatorRole next,
             List<LogRecord.OfTransaction> append,
             @Nullable RequestRefusal refusal) {
-        List<ReplicaRequest> requests = next.asked();
+        List<ReplicaRequest> requests = next.pendingRequests();
         if (!requests.isEmpty()) {
-            List<ReplicaRequest> previous = before.asked();
+            List<ReplicaRequest> previous = before.pendingRequests();
             requests = requests.stream()
                     .filter(request -> !previous.contains(request))
                     .toList();
@@ -55,8 +55,8 @@ public record Step(
     }
 
     private static List<Message> newMessages(CoordinatorRole before, CoordinatorRole next) {
-        List<Message> outstanding = next.owed();
-        List<Message> previous = outstanding.isEmpty() ? List.of() : before.owed();
+        List<Message> outstanding = next.pendingMessages();
+        List<Message> previous = outstanding.isEmpty() ? List.of() : before.pendingMessages();
         if (previous.isEmpty()) {
             return outstanding;
         }

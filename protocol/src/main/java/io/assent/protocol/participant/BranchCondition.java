@@ -18,7 +18,7 @@ public sealed interface BranchCondition {
     }
 
     /** Returns whether this state is uncertain, so that the facts must be read before the next message is handled. */
-    default boolean doubted() {
+    default boolean unverified() {
         return false;
     }
 
@@ -30,7 +30,7 @@ public sealed interface BranchCondition {
      */
     record Unknown(@Nullable Work work) implements BranchCondition {
         @Override
-        public boolean doubted() {
+        public boolean unverified() {
             return true;
         }
     }
@@ -41,12 +41,12 @@ public sealed interface BranchCondition {
     /**
      * PREPARED: the branch is in doubt and never decides on its own.
      *
-     * @param doubted whether the state must be verified, for example after a commit or rollback with an uncertain
+     * @param unverified whether the state must be verified, for example after a commit or rollback with an uncertain
      *     result
      * @param votedTerm the term of the last PREPARE to which this instance replied YES, whose members are the peers
      *     that may be queried; {@link #UNKNOWN_TERM} if this instance does not know in which terms the branch voted
      */
-    record Prepared(@Nullable Work work, boolean doubted, long votedTerm) implements BranchCondition {
+    record Prepared(@Nullable Work work, boolean unverified, long votedTerm) implements BranchCondition {
 
         /**
          * The {@code votedTerm} of a branch whose votes are unknown to this instance. Such a branch queries no peers.
@@ -59,11 +59,11 @@ public sealed interface BranchCondition {
      * sends COMMIT, or when no coordinator can be expected to do so.
      *
      * @param members the members of the decision, or an empty list if they are unknown
-     * @param doubted whether the state must be verified, as for {@link Prepared}
-     * @param patienceEnded whether so much time has passed that no coordinator can still be waiting for other members
+     * @param unverified whether the state must be verified, as for {@link Prepared}
+     * @param preCommitTimedOut whether so much time has passed that no coordinator can still be waiting for other members
      *     to pre-commit
      */
-    record PreCommitted(@Nullable Work work, List<Member> members, boolean doubted, boolean patienceEnded)
+    record PreCommitted(@Nullable Work work, List<Member> members, boolean unverified, boolean preCommitTimedOut)
             implements BranchCondition {
         public PreCommitted {
             members = List.copyOf(members);

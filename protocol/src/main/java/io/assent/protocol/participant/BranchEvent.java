@@ -59,15 +59,15 @@ public sealed interface BranchEvent {
     /**
      * The running unit of work has ended.
      *
-     * @param good false if the work must not commit because it failed, was cancelled or was marked rollback-only, or
+     * @param succeeded false if the work must not commit because it failed, was cancelled or was marked rollback-only, or
      *     because a resource error may have left it incomplete (rule P10)
-     * @param why a human-readable reason why the work must not commit; null if it may commit or the reason is unknown
+     * @param explanation a human-readable reason why the work must not commit; null if it may commit or the reason is unknown
      */
-    record UnitEnded(boolean good, @Nullable String why) implements BranchEvent {
+    record UnitEnded(boolean succeeded, @Nullable String explanation) implements BranchEvent {
 
         /** Creates the event without a reason. */
-        public UnitEnded(boolean good) {
-            this(good, null);
+        public UnitEnded(boolean succeeded) {
+            this(succeeded, null);
         }
     }
 
@@ -80,9 +80,9 @@ public sealed interface BranchEvent {
     /**
      * {@link BranchAction.EndAndPrepare} completed.
      *
-     * @param why the resource's error message, or null
+     * @param explanation the resource's error message, or null
      */
-    record PrepareEnded(PrepareResult result, @Nullable String why) implements BranchEvent {
+    record PrepareEnded(PrepareResult result, @Nullable String explanation) implements BranchEvent {
 
         /** Creates the event without an error message. */
         public PrepareEnded(PrepareResult result) {
@@ -106,9 +106,9 @@ public sealed interface BranchEvent {
      * {@link BranchAction.CommitPrepared} or {@link BranchAction.CommitOnePhase} completed.
      *
      * @param certain whether the resource confirmed the commit; an error is never treated as success (rule P4)
-     * @param why the resource's error message, or null
+     * @param explanation the resource's error message, or null
      */
-    record CommitEnded(boolean certain, @Nullable String why) implements BranchEvent {
+    record CommitEnded(boolean certain, @Nullable String explanation) implements BranchEvent {
 
         /** Creates the event without an error message. */
         public CommitEnded(boolean certain) {
@@ -179,9 +179,9 @@ public sealed interface BranchEvent {
     /**
      * Every coordinator was queried in turn, and none returned the outcome of this branch.
      *
-     * @param anybodyAnswered whether at least one coordinator was reachable and responded with PENDING
+     * @param coordinatorReachable whether at least one coordinator was reachable and responded with PENDING
      */
-    record NoFactLearned(boolean anybodyAnswered) implements BranchEvent {}
+    record OutcomeNotLearned(boolean coordinatorReachable) implements BranchEvent {}
 
     /**
      * A peer replied to {@link BranchAction.AskPeers} (THREE_PHASE).
@@ -194,7 +194,7 @@ public sealed interface BranchEvent {
      * The branch has been pre-committed on this instance for twice the coordinator's PRE_COMMIT timeout. Every
      * reachable member has received the decision by now.
      */
-    record PatienceEnded() implements BranchEvent {}
+    record PreCommitTimedOut() implements BranchEvent {}
 
     /**
      * {@link BranchAction.WriteKnown} completed.

@@ -12,7 +12,7 @@ import io.assent.protocol.participant.BranchCondition.PreCommitted;
 import io.assent.protocol.participant.BranchCondition.Prepared;
 import io.assent.protocol.participant.BranchCondition.Unknown;
 import io.assent.protocol.participant.BranchCondition.Working;
-import io.assent.protocol.participant.PendingOperation.Asked;
+import io.assent.protocol.participant.PendingOperation.IncomingMessage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -55,8 +55,8 @@ final class MessageTable {
         }
         boolean fromPeer = message instanceof Message.Inquire inquiry && inquiry.from() != null;
         ParticipantBranch updated = fromPeer ? branch : branch.withLeaderTerm(message.term(), message.members());
-        PendingOperation operation = PendingOperation.of(new Asked(effectiveMessage(message)));
-        return branch.condition().doubted()
+        PendingOperation operation = PendingOperation.of(new IncomingMessage(effectiveMessage(message)));
+        return branch.condition().unverified()
                 ? updated.readFacts(operation, false)
                 : new MessageTable(updated).handle(operation, effectiveMessage(message));
     }
@@ -176,10 +176,11 @@ final class MessageTable {
 
     private BranchStep whenAborted(Message message) {
         return switch (message) {
-            case Message.Prepare m -> branch.vote(Vote.NO, AbortTexts.rolledBack(branch.why()));
+            case Message.Prepare m -> branch.vote(Vote.NO, AbortTexts.rolledBack(branch.explanation()));
             case Message.PreCommit m -> branch.emitNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
             case Message.Commit m -> reportHeuristic(HeuristicKind.ROLLBACK, Notice.COMMIT_AFTER_ABORT);
-            case Message.CommitOnePhase m -> reportOutcome(Outcome.ABORTED, AbortTexts.rolledBack(branch.why()));
+            case Message.CommitOnePhase m ->
+                reportOutcome(Outcome.ABORTED, AbortTexts.rolledBack(branch.explanation()));
             case Message.Abort m -> acknowledge();
             case Message.Inquire m -> branch.reportState(BranchState.ABORTED, List.of());
         };
@@ -248,7 +249,7 @@ final class MessageTable {
             return branch.readFacts(operation, true);
         }
         MessageTable reset = new MessageTable(branch.with(new Unknown(null), null));
-        return operation.cause() instanceof Asked
+        return operation.cause() instanceof IncomingMessage
                 ? reset.reportHeuristic(HeuristicKind.HAZARD, Notice.COMMIT_WITHOUT_FACTS)
                 : reset.branch.emitNotice(Notice.COMMIT_WITHOUT_FACTS);
     }
@@ -259,8 +260,8 @@ final class MessageTable {
      */
     private BranchStep voteYesAgain(Prepared condition, Message.Prepare prepare) {
         boolean termKnown = condition.votedTerm() != Prepared.UNKNOWN_TERM;
-        Prepared voted =
-                new Prepared(condition.work(), condition.doubted(), termKnown ? prepare.term() : Prepared.UNKNOWN_TERM);
+        Prepared voted = new Prepared(
+                condition.work(), condition.unverified(), termKnown ? prepare.term() : Prepared.UNKNOWN_TERM);
         return branch.with(voted, branch.operation()).vote(Vote.YES, null);
     }
 

@@ -10,10 +10,10 @@ import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchCondition.PreCommitted;
 import io.assent.protocol.participant.BranchCondition.Prepared;
 import io.assent.protocol.participant.BranchCondition.Unknown;
-import io.assent.protocol.participant.PendingOperation.Asked;
 import io.assent.protocol.participant.PendingOperation.Cause;
+import io.assent.protocol.participant.PendingOperation.IncomingMessage;
 import io.assent.protocol.participant.PendingOperation.Stage;
-import io.assent.protocol.participant.PendingOperation.VoteAsked;
+import io.assent.protocol.participant.PendingOperation.VoteRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param members the members most recently listed by a leader, ignoring lists from stale terms; empty if unknown
  * @param overdue whether the deadline has passed
  * @param belowHorizon whether the transaction is at or below a horizon (rule P7)
- * @param why the first human-readable reason why the branch must roll back or has rolled back, or null if there is none
+ * @param explanation the first human-readable reason why the branch must roll back or has rolled back, or null if there is none
  */
 public record ParticipantBranch(
         TransactionId transaction,
@@ -48,7 +48,7 @@ public record ParticipantBranch(
         List<Member> members,
         boolean overdue,
         boolean belowHorizon,
-        @Nullable String why) {
+        @Nullable String explanation) {
 
     /**
      * The maximum number of attempts at a commit or rollback within one operation. After that the message receives no
@@ -68,13 +68,13 @@ public record ParticipantBranch(
     /**
      * Creates a branch about which this instance knows only why it was rolled back.
      *
-     * @param why the reason for the earlier rollback, or null; it is used only in messages, and the state is still read
+     * @param explanation the reason for the earlier rollback, or null; it is used only in messages, and the state is still read
      *     from the resource
      */
     public static ParticipantBranch unknown(
-            TransactionId transaction, String participant, boolean belowHorizon, @Nullable String why) {
+            TransactionId transaction, String participant, boolean belowHorizon, @Nullable String explanation) {
         return new ParticipantBranch(
-                transaction, participant, new Unknown(null), null, 0, List.of(), false, belowHorizon, why);
+                transaction, participant, new Unknown(null), null, 0, List.of(), false, belowHorizon, explanation);
     }
 
     /**
@@ -147,13 +147,13 @@ public record ParticipantBranch(
     }
 
     BranchStep commitPrepared(PendingOperation next) {
-        return next.tries() >= MAX_ATTEMPTS
+        return next.attempts() >= MAX_ATTEMPTS
                 ? giveUp(next)
                 : begin(next.nextAttempt().at(Stage.COMMITTING), new BranchAction.CommitPrepared());
     }
 
     BranchStep persistDecision(PendingOperation next) {
-        return next.tries() >= MAX_ATTEMPTS
+        return next.attempts() >= MAX_ATTEMPTS
                 ? giveUp(next)
                 : begin(
                         next.nextAttempt().at(Stage.WRITING_KNOWN),
@@ -167,8 +167,8 @@ public record ParticipantBranch(
      * differ from the decision. Reporting such a list could let a peer commit although it is not a member (rule T4).
      */
     List<Member> membersOfDecision(PendingOperation decided) {
-        if (decided.cause() instanceof Asked asked) {
-            return asked.message().members();
+        if (decided.cause() instanceof IncomingMessage incoming) {
+            return incoming.message().members();
         }
         return condition instanceof Prepared c && c.votedTerm() == seenTerm ? members : List.of();
     }
@@ -257,10 +257,10 @@ public record ParticipantBranch(
     /** Ends an operation whose result is uncertain. The sender of a message is expected to retry. */
     BranchStep endWithoutResult(Cause cause) {
         return switch (cause) {
-            case Asked asked
-            when asked.message() instanceof Message.Inquire -> reportState(BranchState.UNKNOWN, List.of());
-            case Asked asked -> emitNotice(Notice.UNANSWERED);
-            case VoteAsked asked -> emit(new BranchAction.ReportVote(Vote.NO));
+            case IncomingMessage incoming
+            when incoming.message() instanceof Message.Inquire -> reportState(BranchState.UNKNOWN, List.of());
+            case IncomingMessage incoming -> emitNotice(Notice.UNANSWERED);
+            case VoteRequest incoming -> emit(new BranchAction.ReportVote(Vote.NO));
             default -> emit(); // No caller is waiting for a response.
         };
     }
@@ -269,8 +269,8 @@ public record ParticipantBranch(
     BranchStep endAsExpired(Cause cause) {
         ParticipantBranch reset = with(new Unknown(null), null);
         return switch (cause) {
-            case Asked asked -> reset.reply(new Reply.Expired(transaction, participant));
-            case VoteAsked asked -> reset.emit(new BranchAction.ReportVote(Vote.NO));
+            case IncomingMessage incoming -> reset.reply(new Reply.Expired(transaction, participant));
+            case VoteRequest incoming -> reset.emit(new BranchAction.ReportVote(Vote.NO));
             default -> reset.emit(); // No caller is waiting for a response.
         };
     }
@@ -279,7 +279,15 @@ public record ParticipantBranch(
 
     ParticipantBranch with(BranchCondition newCondition, @Nullable PendingOperation newOperation) {
         return new ParticipantBranch(
-                transaction, participant, newCondition, newOperation, seenTerm, members, overdue, belowHorizon, why);
+                transaction,
+                participant,
+                newCondition,
+                newOperation,
+                seenTerm,
+                members,
+                overdue,
+                belowHorizon,
+                explanation);
     }
 
     /**
@@ -288,7 +296,7 @@ public record ParticipantBranch(
     ParticipantBranch markUncertain(@Nullable Work unprepared) {
         BranchCondition uncertain = switch (condition) {
             case Prepared c -> new Prepared(c.work(), true, c.votedTerm());
-            case PreCommitted c -> new PreCommitted(c.work(), c.members(), true, c.patienceEnded());
+            case PreCommitted c -> new PreCommitted(c.work(), c.members(), true, c.preCommitTimedOut());
             default -> new Unknown(unprepared);
         };
         return with(uncertain, operation);
@@ -296,7 +304,7 @@ public record ParticipantBranch(
 
     /** Records the reason for a rollback, unless one is already recorded. */
     ParticipantBranch withReasonIfAbsent(String reason) {
-        return why != null ? this : withReason(reason);
+        return explanation != null ? this : withReason(reason);
     }
 
     /** Clears the rollback reason, which belongs to an earlier attempt and does not apply to the current branch. */
@@ -314,16 +322,16 @@ public record ParticipantBranch(
         List<Member> known = listed.isEmpty() || term < seenTerm ? members : listed;
         long highest = Math.max(term, seenTerm);
         return new ParticipantBranch(
-                transaction, participant, condition, operation, highest, known, overdue, belowHorizon, why);
+                transaction, participant, condition, operation, highest, known, overdue, belowHorizon, explanation);
     }
 
     ParticipantBranch markOverdue() {
         return new ParticipantBranch(
-                transaction, participant, condition, operation, seenTerm, members, true, belowHorizon, why);
+                transaction, participant, condition, operation, seenTerm, members, true, belowHorizon, explanation);
     }
 
     ParticipantBranch markBelowHorizon() {
         return new ParticipantBranch(
-                transaction, participant, condition, operation, seenTerm, members, overdue, true, why);
+                transaction, participant, condition, operation, seenTerm, members, overdue, true, explanation);
     }
 }

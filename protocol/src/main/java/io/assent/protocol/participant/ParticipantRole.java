@@ -10,14 +10,14 @@ import io.assent.protocol.participant.BranchCondition.Prepared;
 import io.assent.protocol.participant.BranchCondition.Unknown;
 import io.assent.protocol.participant.BranchCondition.Working;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
-import io.assent.protocol.participant.PendingOperation.Alone;
-import io.assent.protocol.participant.PendingOperation.Asked;
 import io.assent.protocol.participant.PendingOperation.Expired;
+import io.assent.protocol.participant.PendingOperation.FailedLookup;
+import io.assent.protocol.participant.PendingOperation.IncomingMessage;
 import io.assent.protocol.participant.PendingOperation.Learned;
-import io.assent.protocol.participant.PendingOperation.LeftAlone;
+import io.assent.protocol.participant.PendingOperation.LocalAbort;
 import io.assent.protocol.participant.PendingOperation.Stage;
-import io.assent.protocol.participant.PendingOperation.VoteAsked;
-import io.assent.protocol.participant.PendingOperation.WorkAsked;
+import io.assent.protocol.participant.PendingOperation.VoteRequest;
+import io.assent.protocol.participant.PendingOperation.WorkRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -53,9 +53,9 @@ final class ParticipantRole {
             case BranchEvent.HorizonPassed e -> onHorizonPassed();
             case BranchEvent.FoundPrepared e -> onFoundPrepared(e);
             case BranchEvent.OutcomeLearned e -> onOutcomeLearned(e.outcome());
-            case BranchEvent.NoFactLearned e -> onLookupFailed(e.anybodyAnswered());
+            case BranchEvent.OutcomeNotLearned e -> onLookupFailed(e.coordinatorReachable());
             case BranchEvent.PeerAnswered e -> onPeerReply(e.term(), e.state());
-            case BranchEvent.PatienceEnded e -> onPreCommitTimeout();
+            case BranchEvent.PreCommitTimedOut e -> onPreCommitTimeout();
 
             case BranchEvent.UnitEnded e -> onUnitEnded(e);
             case BranchEvent.PrepareEnded e -> onPrepareEnded(e, operationAt(Stage.PREPARING));
@@ -91,7 +91,7 @@ final class ParticipantRole {
         if (!branch.holdsLiveWork() || branch.isRunning()) {
             return branch.emit(); // A prepared branch never decides on its own, even after the deadline.
         }
-        PendingOperation localAbort = PendingOperation.of(new Alone());
+        PendingOperation localAbort = PendingOperation.of(new LocalAbort());
         return branch.condition() instanceof Working
                 ? branch.abandon(localAbort, AbortTexts.TIMED_OUT)
                 : branch.readFacts(localAbort, false);
@@ -106,7 +106,7 @@ final class ParticipantRole {
             return branch.readFacts(PendingOperation.of(new Expired()), false);
         }
         return branch.condition() instanceof Working && !branch.isRunning()
-                ? branch.abandon(PendingOperation.of(new Alone()), AbortTexts.BELOW_HORIZON)
+                ? branch.abandon(PendingOperation.of(new LocalAbort()), AbortTexts.BELOW_HORIZON)
                 : branch.emit();
     }
 
@@ -147,7 +147,7 @@ final class ParticipantRole {
                         ? branch.executeCommitDecision(operation)
                         : branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
             case PreCommitted c when !committed -> branch.emitNotice(Notice.ABORT_AFTER_PRE_COMMIT);
-            case PreCommitted c -> c.patienceEnded() ? branch.commitPrepared(operation) : branch.emit();
+            case PreCommitted c -> c.preCommitTimedOut() ? branch.commitPrepared(operation) : branch.emit();
             case Committed c -> committed ? branch.emit() : branch.emitNotice(Notice.ABORT_AFTER_COMMIT);
             case Aborted c -> committed ? branch.emitNotice(Notice.COMMIT_AFTER_ABORT) : branch.emit();
             case Unknown c -> branch.emit();
@@ -160,7 +160,7 @@ final class ParticipantRole {
         return branch.operation() == null
                         && branch.isInDoubt()
                         && branch.protocol().preCommits()
-                ? branch.readFacts(PendingOperation.of(new LeftAlone(coordinatorReachable)), false)
+                ? branch.readFacts(PendingOperation.of(new FailedLookup(coordinatorReachable)), false)
                 : branch.emit();
     }
 
@@ -170,7 +170,7 @@ final class ParticipantRole {
      */
     private BranchStep continueWithoutCoordinator(PendingOperation operation, boolean coordinatorReachable) {
         return switch (branch.condition()) {
-            case PreCommitted c when c.patienceEnded() || !coordinatorReachable -> branch.commitPrepared(operation);
+            case PreCommitted c when c.preCommitTimedOut() || !coordinatorReachable -> branch.commitPrepared(operation);
             case Prepared c when branch.overdue() || !coordinatorReachable -> queryPeers(c.votedTerm());
             default -> branch.emit();
         };
@@ -213,7 +213,7 @@ final class ParticipantRole {
 
     private BranchStep onPreCommitTimeout() {
         return branch.condition() instanceof PreCommitted c
-                ? branch.with(new PreCommitted(c.work(), c.members(), c.doubted(), true), branch.operation())
+                ? branch.with(new PreCommitted(c.work(), c.members(), c.unverified(), true), branch.operation())
                         .emit()
                 : branch.emit();
     }
@@ -233,18 +233,18 @@ final class ParticipantRole {
         String rollbackReason = findRollbackReason(report);
         branch = branch.with(new Working(work.withUnitEnded()), null);
         if (rollbackReason != null) {
-            return branch.abandon(waiting != null ? waiting : PendingOperation.of(new Alone()), rollbackReason);
+            return branch.abandon(waiting != null ? waiting : PendingOperation.of(new LocalAbort()), rollbackReason);
         }
         return waiting != null ? resume(waiting) : branch.emit();
     }
 
     /** Returns the reason why the branch must roll back now that the unit has ended, or null if it can continue. */
     private @Nullable String findRollbackReason(BranchEvent.UnitEnded report) {
-        if (branch.why() != null) {
-            return branch.why();
+        if (branch.explanation() != null) {
+            return branch.explanation();
         }
-        if (!report.good()) {
-            return AbortTexts.withDetail(AbortTexts.WORK_FAILED, report.why());
+        if (!report.succeeded()) {
+            return AbortTexts.withDetail(AbortTexts.WORK_FAILED, report.explanation());
         }
         if (branch.overdue()) {
             return AbortTexts.TIMED_OUT;
@@ -253,7 +253,7 @@ final class ParticipantRole {
     }
 
     private BranchStep onPrepareEnded(BranchEvent.PrepareEnded report, PendingOperation operation) {
-        String reason = AbortTexts.withDetail(AbortTexts.PREPARE_FAILED, report.why());
+        String reason = AbortTexts.withDetail(AbortTexts.PREPARE_FAILED, report.explanation());
         return switch (report.result()) {
             case PREPARED -> reportVote(operation, new Prepared(branch.work(), false, branch.seenTerm()), Vote.YES);
             case READ_ONLY ->
@@ -270,7 +270,7 @@ final class ParticipantRole {
 
     private BranchStep reportVote(PendingOperation operation, BranchCondition condition, Vote vote) {
         branch = branch.with(condition, null);
-        return operation.cause() instanceof Asked
+        return operation.cause() instanceof IncomingMessage
                 ? branch.vote(vote, null)
                 : branch.emit(new BranchAction.ReportVote(vote));
     }
@@ -282,7 +282,8 @@ final class ParticipantRole {
                     new Committed(branch.condition() instanceof PreCommitted c ? c.members() : List.of()), operation);
         }
         branch = operation.stage() == Stage.COMMITTING_ONE_PHASE
-                ? branch.withReasonIfAbsent(AbortTexts.withDetail(AbortTexts.ONE_PHASE_COMMIT_FAILED, report.why()))
+                ? branch.withReasonIfAbsent(
+                        AbortTexts.withDetail(AbortTexts.ONE_PHASE_COMMIT_FAILED, report.explanation()))
                 : branch;
         return branch.markUncertain(branch.work()).readFacts(operation, false);
     }
@@ -313,7 +314,7 @@ final class ParticipantRole {
                         ? branch.readFacts(operation, false)
                         : resumeIn(new Committed(), operation);
             case KEY_HELD ->
-                operation.executesAbortDecision() && operation.tries() < ParticipantBranch.MAX_ATTEMPTS
+                operation.executesAbortDecision() && operation.attempts() < ParticipantBranch.MAX_ATTEMPTS
                         ? branch.rollBack(operation.nextAttempt())
                         : branch.giveUp(operation);
             case UNKNOWN -> branch.giveUp(operation);
@@ -344,7 +345,7 @@ final class ParticipantRole {
     }
 
     private PreCommitted preCommittedState(List<Member> members) {
-        boolean waited = branch.condition() instanceof PreCommitted c && c.patienceEnded();
+        boolean waited = branch.condition() instanceof PreCommitted c && c.preCommitTimedOut();
         return new PreCommitted(branch.work(), members, false, waited);
     }
 
@@ -358,10 +359,10 @@ final class ParticipantRole {
 
     private BranchStep resume(PendingOperation operation) {
         return switch (operation.cause()) {
-            case Asked asked -> new MessageTable(branch).handle(operation, asked.message());
+            case IncomingMessage incoming -> new MessageTable(branch).handle(operation, incoming.message());
             case Learned learned -> applyOutcome(operation, learned.committed());
-            case VoteAsked c -> branch.emit(new BranchAction.ReportVote(branch.isInDoubt() ? Vote.YES : Vote.NO));
-            case LeftAlone lookup -> continueWithoutCoordinator(operation, lookup.anybodyAnswered());
+            case VoteRequest c -> branch.emit(new BranchAction.ReportVote(branch.isInDoubt() ? Vote.YES : Vote.NO));
+            case FailedLookup lookup -> continueWithoutCoordinator(operation, lookup.coordinatorReachable());
             case Expired c when branch.isInDoubt() -> branch.emitNotice(Notice.EXPIRED_IN_DOUBT);
             default -> branch.emit(); // No caller is waiting for a response.
         };
@@ -375,13 +376,13 @@ final class ParticipantRole {
         }
         MessageTable table = new MessageTable(branch);
         return switch (operation.cause()) {
-            case Asked asked -> table.handleWithoutFacts(operation, asked.message());
+            case IncomingMessage incoming -> table.handleWithoutFacts(operation, incoming.message());
             case Learned learned when learned.committed() -> table.commitWithoutFacts(operation);
             case Learned learned -> branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
-            case VoteAsked c -> branch.abandon(operation, AbortTexts.PREPARE_FAILED);
-            case WorkAsked c -> branch.abandon(operation, AbortTexts.WORK_NOT_CONTINUED);
-            case Alone c -> branch.abandon(operation, AbortTexts.TIMED_OUT);
-            case LeftAlone c -> branch.emit();
+            case VoteRequest c -> branch.abandon(operation, AbortTexts.PREPARE_FAILED);
+            case WorkRequest c -> branch.abandon(operation, AbortTexts.WORK_NOT_CONTINUED);
+            case LocalAbort c -> branch.abandon(operation, AbortTexts.TIMED_OUT);
+            case FailedLookup c -> branch.emit();
             case Expired c -> branch.with(new Unknown(null), null).emit();
         };
     }

@@ -7,10 +7,10 @@ import io.assent.protocol.message.Message;
  *
  * @param stage the step whose completion the operation is waiting for
  * @param cause the message or request that started the operation
- * @param tries the number of commit or rollback attempts so far
+ * @param attempts the number of commit or rollback attempts so far
  * @param emptyScans the number of reads of the facts that found nothing during this operation (rule P4)
  */
-public record PendingOperation(Stage stage, Cause cause, int tries, int emptyScans) {
+public record PendingOperation(Stage stage, Cause cause, int attempts, int emptyScans) {
 
     /** The step whose completion a pending operation is waiting for. */
     public enum Stage {
@@ -33,13 +33,13 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
     public sealed interface Cause {}
 
     /** A protocol message that expects a reply. */
-    public record Asked(Message message) implements Cause {}
+    public record IncomingMessage(Message message) implements Cause {}
 
     /** A unit of work that is waiting for permission to run. */
-    public record WorkAsked(boolean newCall, boolean writing) implements Cause {}
+    public record WorkRequest(boolean newCall, boolean writing) implements Cause {}
 
     /** A request for the vote, to be returned in the response to a business call. */
-    public record VoteAsked() implements Cause {}
+    public record VoteRequest() implements Cause {}
 
     /** An outcome that was learned from a lookup or a peer. No response is needed. */
     public record Learned(boolean committed) implements Cause {}
@@ -48,10 +48,10 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
      * A lookup in which no coordinator supplied the outcome. The branch may still complete based on its own state or a
      * peer's. No response is needed.
      */
-    public record LeftAlone(boolean anybodyAnswered) implements Cause {}
+    public record FailedLookup(boolean coordinatorReachable) implements Cause {}
 
     /** The branch's own decision to abort unprepared work. No response is needed. */
-    public record Alone() implements Cause {}
+    public record LocalAbort() implements Cause {}
 
     /**
      * The expiry of the outcome, which prompts a check of whether the branch is still prepared or another instance has
@@ -64,15 +64,15 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
     }
 
     PendingOperation at(Stage newStage) {
-        return new PendingOperation(newStage, cause, tries, emptyScans);
+        return new PendingOperation(newStage, cause, attempts, emptyScans);
     }
 
     PendingOperation nextAttempt() {
-        return new PendingOperation(stage, cause, tries + 1, emptyScans);
+        return new PendingOperation(stage, cause, attempts + 1, emptyScans);
     }
 
     PendingOperation withEmptyRead() {
-        return new PendingOperation(stage, cause, tries, emptyScans + 1);
+        return new PendingOperation(stage, cause, attempts, emptyScans + 1);
     }
 
     /** Returns whether the operation is waiting for the running unit of work. Messages are accepted in the meantime. */
@@ -82,7 +82,7 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
 
     /** Returns whether the operation was started by a COMMIT message. */
     boolean isCommitRequest() {
-        return cause instanceof Asked asked && asked.message() instanceof Message.Commit;
+        return cause instanceof IncomingMessage incoming && incoming.message() instanceof Message.Commit;
     }
 
     /**
@@ -90,7 +90,7 @@ public record PendingOperation(Stage stage, Cause cause, int tries, int emptySca
      * regardless of which instance prepared it.
      */
     boolean executesAbortDecision() {
-        return cause instanceof Asked asked && asked.message() instanceof Message.Abort
+        return cause instanceof IncomingMessage incoming && incoming.message() instanceof Message.Abort
                 || cause instanceof Learned learned && !learned.committed();
     }
 }

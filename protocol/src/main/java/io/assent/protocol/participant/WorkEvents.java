@@ -8,10 +8,10 @@ import io.assent.protocol.participant.BranchCondition.Prepared;
 import io.assent.protocol.participant.BranchCondition.Unknown;
 import io.assent.protocol.participant.BranchCondition.Working;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
-import io.assent.protocol.participant.PendingOperation.Alone;
+import io.assent.protocol.participant.PendingOperation.LocalAbort;
 import io.assent.protocol.participant.PendingOperation.Stage;
-import io.assent.protocol.participant.PendingOperation.VoteAsked;
-import io.assent.protocol.participant.PendingOperation.WorkAsked;
+import io.assent.protocol.participant.PendingOperation.VoteRequest;
+import io.assent.protocol.participant.PendingOperation.WorkRequest;
 import java.util.stream.Stream;
 
 /** Handles requests from application code to run work in a branch, to vote early, or to abandon the branch. */
@@ -56,7 +56,7 @@ final class WorkEvents {
 
     private BranchStep beginWork(boolean open, BranchEvent.WorkRequested request) {
         boolean writing = isWriting(request);
-        PendingOperation operation = PendingOperation.of(new WorkAsked(request.newCall(), writing));
+        PendingOperation operation = PendingOperation.of(new WorkRequest(request.newCall(), writing));
         return branch.begin(operation.at(Stage.OPENING), new BranchAction.BeginWork(open, writing));
     }
 
@@ -69,7 +69,7 @@ final class WorkEvents {
     }
 
     BranchStep onWorkBegan(BranchEvent.WorkBegan report, PendingOperation operation) {
-        WorkAsked request = (WorkAsked) operation.cause();
+        WorkRequest request = (WorkRequest) operation.cause();
         Work open = branch.work();
         Work work = open != null ? open : new Work(report.token(), report.calls(), false, false);
         return grant(
@@ -90,7 +90,7 @@ final class WorkEvents {
                     case FAILED -> Refusal.UNAVAILABLE;
                 });
         if (branch.holdsLiveWork()) {
-            BranchStep step = branch.abandon(PendingOperation.of(new Alone()), AbortTexts.WORK_NOT_CONTINUED);
+            BranchStep step = branch.abandon(PendingOperation.of(new LocalAbort()), AbortTexts.WORK_NOT_CONTINUED);
             return new BranchStep(
                     step.next(),
                     Stream.concat(Stream.of(rejection), step.actions().stream()).toList());
@@ -106,7 +106,7 @@ final class WorkEvents {
     }
 
     BranchStep onVoteRequested() {
-        PendingOperation operation = PendingOperation.of(new VoteAsked());
+        PendingOperation operation = PendingOperation.of(new VoteRequest());
         if (branch.operation() != null) {
             return reportVote(Vote.NO);
         }
@@ -115,7 +115,7 @@ final class WorkEvents {
                 c.work().running()
                         ? branch.abandon(operation, AbortTexts.CALL_STILL_RUNNING)
                         : branch.prepare(operation);
-            case Prepared c -> reportVote(c.doubted() ? Vote.NO : Vote.YES);
+            case Prepared c -> reportVote(c.unverified() ? Vote.NO : Vote.YES);
             case PreCommitted c -> reportVote(Vote.YES);
             default -> reportVote(Vote.NO);
         };
@@ -130,7 +130,8 @@ final class WorkEvents {
         if (!(branch.condition() instanceof Working) || pending != null && pending.stage() != Stage.AWAITING_WORK) {
             return branch.emit();
         }
-        return branch.abandon(pending != null ? pending : PendingOperation.of(new Alone()), AbortTexts.SHUTTING_DOWN);
+        return branch.abandon(
+                pending != null ? pending : PendingOperation.of(new LocalAbort()), AbortTexts.SHUTTING_DOWN);
     }
 
     private BranchStep reject(Refusal reason) {

@@ -81,7 +81,7 @@ public final class Acceptor {
             return unchanged(new AcceptorReply.Misaddressed(self));
         }
         if (request instanceof AcceptorRequest.Learned && !unlearned.containsKey(id)) {
-            return unchanged(new AcceptorReply.Noted());
+            return unchanged(new AcceptorReply.LearnedAcknowledged());
         }
         Step rejection = checkHorizonAndSeals(request);
         if (rejection != null) {
@@ -229,7 +229,7 @@ public final class Acceptor {
     public AcceptorRecord.@Nullable OfTransaction kept(TransactionId id) {
         AcceptorState state = unlearned.get(id);
         if (state != null) {
-            return new AcceptorRecord.Kept(state);
+            return new AcceptorRecord.FullState(state);
         }
         return learned.contains(id) && !isForgotten(id) ? new AcceptorRecord.MarkedLearned(id) : null;
     }

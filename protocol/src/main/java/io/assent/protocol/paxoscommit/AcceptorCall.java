@@ -6,9 +6,9 @@ import io.assent.protocol.coordinator.ReplicaRequest;
 /**
  * A request addressed to one acceptor.
  *
- * @param patient whether to delay the request briefly, because the participant's direct vote may make it unnecessary
+ * @param delayed whether to delay the request briefly, because the participant's direct vote may make it unnecessary
  */
-public record AcceptorCall(AcceptorId to, AcceptorRequest request, boolean patient) implements ReplicaRequest {
+public record AcceptorCall(AcceptorId to, AcceptorRequest request, boolean delayed) implements ReplicaRequest {
 
     /** Creates a call that is sent immediately. */
     public AcceptorCall(AcceptorId to, AcceptorRequest request) {

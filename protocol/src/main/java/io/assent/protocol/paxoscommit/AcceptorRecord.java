@@ -37,7 +37,7 @@ public sealed interface AcceptorRecord {
     record MarkedLearned(TransactionId transaction) implements OfTransaction {}
 
     /** The complete state of a transaction. It supersedes the transaction's earlier records, which can be deleted. */
-    record Kept(AcceptorState state) implements OfTransaction {
+    record FullState(AcceptorState state) implements OfTransaction {
         @Override
         public TransactionId transaction() {
             return state.transaction();

@@ -78,7 +78,7 @@ public final class AcceptorRecordCodec {
                 writeProposal(out, r.proposal());
             }
             case AcceptorRecord.MarkedLearned r -> writeHeader(out, 4, r);
-            case AcceptorRecord.Kept r -> {
+            case AcceptorRecord.FullState r -> {
                 writeHeader(out, 5, r);
                 writeState(out, r.state());
             }
@@ -102,7 +102,7 @@ public final class AcceptorRecordCodec {
             case 2 -> readVoted(in);
             case 3 -> new AcceptorRecord.Accepted(RecordFields.readId(in), readBallot(in), readProposal(in));
             case 4 -> new AcceptorRecord.MarkedLearned(RecordFields.readId(in));
-            case 5 -> new AcceptorRecord.Kept(readState(in));
+            case 5 -> new AcceptorRecord.FullState(readState(in));
             case 6 -> readSeal(in, false);
             case 7 -> new AcceptorRecord.HorizonPassed(in.readLong(), RecordFields.readHorizon(in));
             case 8 -> new AcceptorRecord.RoundsUsed(in.readLong());

@@ -96,7 +96,7 @@ public sealed interface AcceptorReply extends ReplicaRequest.Answer {
     }
 
     /** Acknowledges an {@link AcceptorRequest.Learned} notification. */
-    record Noted() implements AcceptorReply {}
+    record LearnedAcknowledged() implements AcceptorReply {}
 
     /** Confirms that the acceptor has forgotten everything up to the given horizon. */
     record Forgotten(long incarnation, Horizon horizon) implements AcceptorReply {}

@@ -69,8 +69,9 @@ public record AcceptorState(
             case AcceptorRequest.Phase2a request2a -> onPhase2a(request2a);
             case AcceptorRequest.Learned ignored ->
                 learned
-                        ? unchanged(new AcceptorReply.Noted())
-                        : changed(new AcceptorRecord.MarkedLearned(transaction), new AcceptorReply.Noted());
+                        ? unchanged(new AcceptorReply.LearnedAcknowledged())
+                        : changed(
+                                new AcceptorRecord.MarkedLearned(transaction), new AcceptorReply.LearnedAcknowledged());
         };
     }
 
@@ -149,7 +150,7 @@ public record AcceptorState(
             case AcceptorRecord.Voted r -> withVotes(r);
             case AcceptorRecord.Accepted r -> withAccepted(r);
             case AcceptorRecord.MarkedLearned ignored -> known(transaction);
-            case AcceptorRecord.Kept r -> r.state();
+            case AcceptorRecord.FullState r -> r.state();
         };
     }
 

@@ -128,13 +128,13 @@ public final class ForgetFence {
     }
 
     /** Schedules a new seal, because an existing seal blocks the recovery of the given transaction. */
-    public void isInTheWay(TransactionId id) {
+    public void scheduleSealFor(TransactionId id) {
         if (undecided.test(id)) {
             resealUpTo = Horizon.max(resealUpTo, Horizon.of(id));
         }
     }
 
-    /** Completes the current seal if it is finished, and starts a seal that {@link #isInTheWay} has scheduled. */
+    /** Completes the current seal if it is finished, and starts a seal that {@link #scheduleSealFor} has scheduled. */
     public void work(long now) {
         SealAttempt running = currentAttempt;
         if (running != null && isComplete(running)) {

@@ -82,7 +82,7 @@ public record PaxosCommitCoordinator(
      */
     public static Step takeOver(OpenTransaction found, Origin origin, Place place) {
         return createUndecided(origin, place, Phase.DECIDING, null, found.decidedAt(), Acknowledgements.of(found))
-                .on(new CoordinatorEvent.Looked(new TransactionStatus.Open(found)), 0);
+                .on(new CoordinatorEvent.StatusRead(new TransactionStatus.Open(found)), 0);
     }
 
     /**
@@ -91,7 +91,7 @@ public record PaxosCommitCoordinator(
     public static Step recover(Origin origin, Place place) {
         PaxosCommitCoordinator recovering =
                 createUndecided(origin, place, Phase.DECIDING, new Attempt.ReservingRound(1), 0, Acknowledgements.NONE);
-        return new Step(recovering, List.of(), List.of(), recovering.asked(), null);
+        return new Step(recovering, List.of(), List.of(), recovering.pendingRequests(), null);
     }
 
     private static PaxosCommitCoordinator createUndecided(
@@ -134,7 +134,7 @@ public record PaxosCommitCoordinator(
     }
 
     @Override
-    public List<Message> owed() {
+    public List<Message> pendingMessages() {
         return switch (phase) {
             case PREPARING ->
                 members.stream()
@@ -172,7 +172,7 @@ public record PaxosCommitCoordinator(
      * relays votes (Q8).
      */
     @Override
-    public List<ReplicaRequest> asked() {
+    public List<ReplicaRequest> pendingRequests() {
         Attempt attempt = ballots.attempt();
         if (phase == Phase.DECIDING && attempt != null) {
             return List.copyOf(attempt.pendingRequests(id(), place.acceptors(), place.self()));

@@ -66,13 +66,13 @@ final class PaxosTransition {
             case CoordinatorEvent.AbortRequested e -> requestAbort(e);
             case CoordinatorEvent.Replied e -> onReply(e.sent(), e.reply());
             case CoordinatorEvent.TimerFired e -> onTimer(e);
-            case CoordinatorEvent.Consulted e -> {
-                if (e.asked() instanceof AcceptorCall call && e.answer() instanceof AcceptorReply reply) {
+            case CoordinatorEvent.ReplicaReplied e -> {
+                if (e.request() instanceof AcceptorCall call && e.answer() instanceof AcceptorReply reply) {
                     onAcceptorReply(call, reply);
                 }
             }
-            case CoordinatorEvent.Applied e -> onApplied(e.record(), e.fact(), e.standing());
-            case CoordinatorEvent.Looked e -> onStatusRead(e.standing());
+            case CoordinatorEvent.Applied e -> onApplied(e.record(), e.appliedResult(), e.current());
+            case CoordinatorEvent.StatusRead e -> onStatusRead(e.status());
             case CoordinatorEvent.Resolved e -> applyConfirmation(Confirmation.ofOperator(before, e, learned));
         }
         return buildStep();
@@ -100,7 +100,7 @@ final class PaxosTransition {
             refusal = RequestRefusal.ADOPTING;
             return;
         }
-        boolean mismatch = branches != null && !CommitMember.nameAll(branches, members);
+        boolean mismatch = branches != null && !CommitMember.haveSameParticipants(branches, members);
         switch (phase) {
             case ACTIVE -> freeze(branches);
             case PREPARING -> {
@@ -138,7 +138,7 @@ final class PaxosTransition {
     private void requestAbort(CoordinatorEvent.AbortRequested request) {
         if (phase == Phase.ACTIVE || phase == Phase.PREPARING) {
             // Once PREPARE has been sent, the member list must stay the same as the one that the acceptors know.
-            members = phase == Phase.ACTIVE ? CommitMember.united(members, request.branches()) : members;
+            members = phase == Phase.ACTIVE ? CommitMember.membersToNotify(members, request.branches()) : members;
             abort(request.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
             refusal = RequestRefusal.ALREADY_COMMITTED;
@@ -260,7 +260,7 @@ final class PaxosTransition {
                 switch (known) {
                     case COMMITTED, ABORTED -> {
                         if (record instanceof LogRecord.Acknowledged) {
-                            settled |= phase == Phase.COMMITTED && progress.isAllIn(record);
+                            settled |= phase == Phase.COMMITTED && progress.areAllContainedIn(record);
                         } else {
                             onLearned(known, current);
                         }
@@ -312,7 +312,7 @@ final class PaxosTransition {
             }
             case TransactionStatus.Open open -> {
                 if (open.transaction().isTerminal()) {
-                    onLearned(open.transaction().standing(), open.transaction());
+                    onLearned(open.transaction().unchangedResult(), open.transaction());
                 }
             }
             case TransactionStatus.Absent absent -> {}

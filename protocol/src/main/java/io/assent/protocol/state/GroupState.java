@@ -120,7 +120,7 @@ public class GroupState {
     }
 
     /** Returns the transaction that was begun with the given idempotency key, or null if there is none. */
-    public @Nullable KeyedBegin begunUnder(String key) {
+    public @Nullable KeyedBegin findByKey(String key) {
         return facts().key(key);
     }
 
@@ -307,7 +307,7 @@ public class GroupState {
      * @throws IllegalArgumentException if {@code next} does not replace the current incarnation or does not sort after
      *     it
      */
-    public void foundAnew(LogRecord.Founded next) {
+    public void restoreAs(LogRecord.Founded next) {
         LogRecord.Founded current = founded;
         if (current == null
                 || next.replaces() != current.incarnation()

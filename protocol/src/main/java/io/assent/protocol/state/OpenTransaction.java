@@ -104,7 +104,7 @@ public record OpenTransaction(
     }
 
     /** Returns the result of applying a record that leaves this transaction unchanged (G5). */
-    public ApplyResult standing() {
+    public ApplyResult unchangedResult() {
         return switch (phase) {
             case COMMITTED -> Known.COMMITTED;
             case ABORTED -> Known.ABORTED;
@@ -114,7 +114,7 @@ public record OpenTransaction(
     }
 
     /** Returns the YES voters that have not acknowledged the commit. Empty unless the transaction is committed. */
-    public List<Member> owing() {
+    public List<Member> unacknowledgedMembers() {
         if (phase != Phase.COMMITTED || members == null) {
             return List.of();
         }
@@ -137,7 +137,9 @@ public record OpenTransaction(
     }
 
     boolean isFinished() {
-        return isTerminal() && owing().isEmpty() && heuristics.stream().allMatch(HeuristicOutcome::resolved);
+        return isTerminal()
+                && unacknowledgedMembers().isEmpty()
+                && heuristics.stream().allMatch(HeuristicOutcome::resolved);
     }
 
     OpenTransaction withPhase(Phase newPhase, @Nullable List<Member> newMembers, long at) {

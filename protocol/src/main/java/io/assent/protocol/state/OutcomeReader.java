@@ -81,10 +81,10 @@ public final class OutcomeReader {
         /**
          * Returns whether the transaction committed with other participants than those listed. False for a null list.
          */
-        public boolean committedOthersThan(@Nullable List<CommitMember> named) {
+        public boolean committedWithOtherBranches(@Nullable List<CommitMember> named) {
             return status == Status.COMMITTED
                     && named != null
-                    && !CommitMember.nameAll(
+                    && !CommitMember.haveSameParticipants(
                             named,
                             members.stream()
                                     .map(m -> Member.of(m.participant(), ""))

@@ -135,7 +135,7 @@ final class Transactions {
     /** Returns the transaction's current state as the result for a record of the given term (G5). */
     private ApplyResult currentResult(TransactionId id, @Nullable OpenTransaction current, long entryTerm) {
         if (current != null) {
-            return current.standing();
+            return current.unchangedResult();
         }
         TransactionStatus.Finished outcome = finished(id);
         if (outcome != null) {

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param decision the two-phase state machine that determines the outcome
  * @param preCommitted the members that have acknowledged PRE_COMMIT
- * @param patienceEnded whether the wait for the remaining PRE_COMMIT acknowledgements has timed out
+ * @param preCommitTimedOut whether the wait for the remaining PRE_COMMIT acknowledgements has timed out
  */
-public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> preCommitted, boolean patienceEnded)
+public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> preCommitted, boolean preCommitTimedOut)
         implements CoordinatorRole {
 
     public ThreePhaseCoordinator {
@@ -61,7 +61,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
 
     private static Step wrap(Step first) {
         ThreePhaseCoordinator next = new ThreePhaseCoordinator((TwoPhaseCoordinator) first.next(), List.of(), false);
-        return new Step(next, first.append(), next.owed(), first.refusal());
+        return new Step(next, first.append(), next.pendingMessages(), first.refusal());
     }
 
     @Override
@@ -76,7 +76,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         }
         Step decided = decision.on(event, now);
         ThreePhaseCoordinator next =
-                new ThreePhaseCoordinator((TwoPhaseCoordinator) decided.next(), preCommitted, patienceEnded);
+                new ThreePhaseCoordinator((TwoPhaseCoordinator) decided.next(), preCommitted, preCommitTimedOut);
         return decided.refusal() == null
                 ? step(next, decided.append())
                 : new Step(next, decided.append(), List.of(), decided.refusal());
@@ -88,7 +88,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         return logged == null
                 ? null
                 : step(
-                        new ThreePhaseCoordinator((TwoPhaseCoordinator) logged.next(), preCommitted, patienceEnded),
+                        new ThreePhaseCoordinator((TwoPhaseCoordinator) logged.next(), preCommitted, preCommitTimedOut),
                         logged.append());
     }
 
@@ -106,28 +106,28 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
                         decision,
                         Stream.concat(preCommitted.stream(), Stream.of(participant))
                                 .toList(),
-                        patienceEnded)
+                        preCommitTimedOut)
                 : this;
     }
 
     // Outgoing messages.
 
     @Override
-    public List<Message> owed() {
+    public List<Message> pendingMessages() {
         if (decision.phase() != Phase.COMMITTING) {
-            return decision.owed();
+            return decision.pendingMessages();
         }
         boolean all = allPreCommitted();
-        List<Message> owed = new ArrayList<>();
-        for (Message commit : decision.owed()) {
+        List<Message> pendingMessages = new ArrayList<>();
+        for (Message commit : decision.pendingMessages()) {
             boolean memberPreCommitted = hasPreCommitted(commit.branch());
-            if (all || patienceEnded && memberPreCommitted) {
-                owed.add(commit);
+            if (all || preCommitTimedOut && memberPreCommitted) {
+                pendingMessages.add(commit);
             } else if (!memberPreCommitted) {
-                owed.add(preCommit(commit.branch()));
+                pendingMessages.add(preCommit(commit.branch()));
             }
         }
-        return owed;
+        return pendingMessages;
     }
 
     private Message preCommit(String participant) {
@@ -149,7 +149,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
     @Override
     public Phase phase() {
         Phase phase = decision.phase();
-        return phase == Phase.COMMITTING && !patienceEnded && !allPreCommitted() ? Phase.PRE_COMMITTING : phase;
+        return phase == Phase.COMMITTING && !preCommitTimedOut && !allPreCommitted() ? Phase.PRE_COMMITTING : phase;
     }
 
     // Accessors that delegate to the two-phase state.

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Obermarck 1986) over a replicated log.
  *
  * <p>An instance is an immutable state, and {@link #on} computes the next one without using a clock, threads or I/O.
- * {@link #owed} derives the outgoing messages from the state and from the result that the log returned, so a first
+ * {@link #pendingMessages} derives the outgoing messages from the state and from the result that the log returned, so a first
  * send, a retry and a new leader's resend share one code path.
  *
  * @param origin the transaction's fixed attributes
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param enlistmentsLost whether enlistments may have been lost with an earlier leader
  * @param inquiring whether the only member of a one-phase commit is sent INQUIRE instead of COMMIT_ONE_PHASE
  * @param settled whether the transaction can be removed from the leader's table (L7)
- * @param fact the outcome or one-phase delegation according to the log, or null if there is none yet; in the RECORDING
+ * @param appliedResult the outcome or one-phase delegation according to the log, or null if there is none yet; in the RECORDING
  *     phase, the outcome that the only member reported
  * @param reason the abort reason, or null; once it is set, this leader never proposes commit
  * @param decidedAt the decision time in epoch milliseconds, or 0 while undecided
@@ -51,7 +51,7 @@ public record TwoPhaseCoordinator(
         boolean enlistmentsLost,
         boolean inquiring,
         boolean settled,
-        @Nullable ApplyResult fact,
+        @Nullable ApplyResult appliedResult,
         @Nullable AbortReason reason,
         long decidedAt,
         Acknowledgements progress)
@@ -83,7 +83,7 @@ public record TwoPhaseCoordinator(
         if (found.phase() != OpenTransaction.Phase.ENROLLED) {
             // Skip the ADOPT record. The log would only return the current state (G5), which is already known.
             return createAdopting(found, origin, known)
-                    .on(new CoordinatorEvent.Applied(adoptRecord, found.standing(), found), 0);
+                    .on(new CoordinatorEvent.Applied(adoptRecord, found.unchangedResult(), found), 0);
         }
         if (known.stream().anyMatch(m -> m.vote() == Vote.NO)) {
             // A NO vote marks an enlistment that only the earlier leader knew about. Committing without it is unsafe.
@@ -132,7 +132,17 @@ public record TwoPhaseCoordinator(
             return null;
         }
         TwoPhaseCoordinator logged = new TwoPhaseCoordinator(
-                origin, phase, members, true, enlistmentsLost, inquiring, settled, fact, reason, decidedAt, progress);
+                origin,
+                phase,
+                members,
+                true,
+                enlistmentsLost,
+                inquiring,
+                settled,
+                appliedResult,
+                reason,
+                decidedAt,
+                progress);
         return new Step(
                 logged, dispatched ? List.of() : List.of(origin.enrolled(frozen ? members : null)), List.of(), null);
     }
@@ -140,16 +150,16 @@ public record TwoPhaseCoordinator(
     @Override
     public @Nullable Outcome outcome() {
         return phase == Phase.RECORDING
-                ? fact == Known.COMMITTED ? Outcome.COMMITTED : Outcome.ABORTED
+                ? appliedResult == Known.COMMITTED ? Outcome.COMMITTED : Outcome.ABORTED
                 : CoordinatorRole.super.outcome();
     }
 
     @Override
-    public List<Message> owed() {
-        ApplyResult logResult = fact;
+    public List<Message> pendingMessages() {
+        ApplyResult logResult = appliedResult;
         boolean silent = phase == Phase.RECORDING || phase == Phase.EXPIRED || phase == Phase.DEPOSED;
         if (logResult != null && !silent) {
-            return owed(logResult);
+            return pendingMessages(logResult);
         }
         return switch (phase) {
             case PREPARING -> messagesFor(m -> m.vote() == null, this::prepareMessage);
@@ -163,7 +173,7 @@ public record TwoPhaseCoordinator(
      * Returns the messages that a log result requires. COMMIT, and ABORT for a transaction that was submitted to the
      * log, are produced only here (L6).
      */
-    private List<Message> owed(ApplyResult logResult) {
+    private List<Message> pendingMessages(ApplyResult logResult) {
         if (logResult == Known.COMMITTED) {
             return messagesFor(
                     m -> m.vote() == Vote.YES && !hasAcknowledged(m),

@@ -62,7 +62,7 @@ final class TwoPhaseTransition {
         enlistmentsLost = state.enlistmentsLost();
         inquiring = state.inquiring();
         settled = state.settled();
-        logResult = state.fact();
+        logResult = state.appliedResult();
         reason = state.reason();
         decidedAt = state.decidedAt();
         progress = state.progress();
@@ -75,10 +75,10 @@ final class TwoPhaseTransition {
             case CoordinatorEvent.AbortRequested e -> requestAbort(e);
             case CoordinatorEvent.Replied e -> onReply(e.sent(), e.reply());
             case CoordinatorEvent.TimerFired e -> onTimer(e);
-            case CoordinatorEvent.Applied e -> onApplied(e.record(), e.fact(), e.standing());
-            case CoordinatorEvent.Looked e -> onStatusRead(e.standing());
+            case CoordinatorEvent.Applied e -> onApplied(e.record(), e.appliedResult(), e.current());
+            case CoordinatorEvent.StatusRead e -> onStatusRead(e.status());
             case CoordinatorEvent.Resolved e -> applyConfirmation(Confirmation.ofOperator(before, e, true));
-            case CoordinatorEvent.Consulted e -> {} // This protocol sends no replica requests.
+            case CoordinatorEvent.ReplicaReplied e -> {} // This protocol sends no replica requests.
         }
         return buildStep();
     }
@@ -118,7 +118,7 @@ final class TwoPhaseTransition {
             case ACTIVE -> freeze(branches);
             case PREPARING -> applyParticipation(Participation.repeat(before, branches));
             case DECIDING, DELEGATING, DELEGATED, RECORDING, PRE_COMMITTING, COMMITTING, COMMITTED -> {
-                if (branches != null && !CommitMember.nameAll(branches, members)) {
+                if (branches != null && !CommitMember.haveSameParticipants(branches, members)) {
                     refusal = RequestRefusal.BRANCH_MISMATCH;
                 }
             }
@@ -159,7 +159,7 @@ final class TwoPhaseTransition {
 
     private void requestAbort(CoordinatorEvent.AbortRequested request) {
         if (phase == Phase.ADOPTING || phase == Phase.ACTIVE || phase == Phase.PREPARING) {
-            members = CommitMember.united(members, request.branches());
+            members = CommitMember.membersToNotify(members, request.branches());
             abort(request.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
             refusal = RequestRefusal.ALREADY_COMMITTED;
@@ -312,7 +312,7 @@ final class TwoPhaseTransition {
     private void onCommitApplied(LogRecord.OfTransaction record, @Nullable OpenTransaction current) {
         if (phase == Phase.COMMITTED || phase == Phase.RECORDING) {
             phase = Phase.COMMITTED;
-            settled = settled || progress.isAllIn(record) || record instanceof LogRecord.OnePhaseResult;
+            settled = settled || progress.areAllContainedIn(record) || record instanceof LogRecord.OnePhaseResult;
         } else if (phase != Phase.COMMITTING) {
             // Every member of a decision has voted. This excludes branches that only an abort request listed.
             startCommitting(

@@ -18,7 +18,7 @@ import io.assent.protocol.participant.BranchEvent.HorizonPassed;
 import io.assent.protocol.participant.BranchEvent.KnownWritten;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
 import io.assent.protocol.participant.BranchEvent.OutcomeLearned;
-import io.assent.protocol.participant.BranchEvent.PatienceEnded;
+import io.assent.protocol.participant.BranchEvent.PreCommitTimedOut;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
@@ -80,7 +80,7 @@ class LateFactsTest {
         committing()
                 .finds(Facts.UNREADABLE)
                 .notes(Notice.UNANSWERED)
-                .on(new PatienceEnded())
+                .on(new PreCommitTimedOut())
                 .does()
                 .on(new OutcomeLearned(LookupOutcome.COMMITTED))
                 .does(new CommitPrepared())

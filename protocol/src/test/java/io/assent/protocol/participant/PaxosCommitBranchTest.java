@@ -22,8 +22,8 @@ import io.assent.protocol.participant.BranchAction.RollBack;
 import io.assent.protocol.participant.BranchEvent.CommitEnded;
 import io.assent.protocol.participant.BranchEvent.DeadlinePassed;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
-import io.assent.protocol.participant.BranchEvent.NoFactLearned;
 import io.assent.protocol.participant.BranchEvent.OutcomeLearned;
+import io.assent.protocol.participant.BranchEvent.OutcomeNotLearned;
 import io.assent.protocol.participant.BranchEvent.PeerAnswered;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
@@ -127,9 +127,9 @@ class PaxosCommitBranchTest {
         BranchScript prepared = prepared()
                 .on(new DeadlinePassed())
                 .does()
-                .on(new NoFactLearned(true))
+                .on(new OutcomeNotLearned(true))
                 .does()
-                .on(new NoFactLearned(false))
+                .on(new OutcomeNotLearned(false))
                 .does()
                 .on(new OutcomeLearned(LookupOutcome.PENDING))
                 .does();

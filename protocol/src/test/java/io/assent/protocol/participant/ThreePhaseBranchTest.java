@@ -21,10 +21,10 @@ import io.assent.protocol.participant.BranchEvent.CommitEnded;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
 import io.assent.protocol.participant.BranchEvent.KnownWritten;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
-import io.assent.protocol.participant.BranchEvent.NoFactLearned;
 import io.assent.protocol.participant.BranchEvent.OutcomeLearned;
-import io.assent.protocol.participant.BranchEvent.PatienceEnded;
+import io.assent.protocol.participant.BranchEvent.OutcomeNotLearned;
 import io.assent.protocol.participant.BranchEvent.PeerAnswered;
+import io.assent.protocol.participant.BranchEvent.PreCommitTimedOut;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
@@ -223,7 +223,7 @@ class ThreePhaseBranchTest {
         @Test
         void showsItWhenNoCoordinatorCanBeWaitingForOthers() {
             preCommitted()
-                    .on(new PatienceEnded())
+                    .on(new PreCommitTimedOut())
                     .does()
                     .on(new OutcomeLearned(LookupOutcome.COMMITTED))
                     .does(new CommitPrepared());
@@ -232,7 +232,7 @@ class ThreePhaseBranchTest {
         @Test
         void finishesAloneWhenNoReplicaAnswers() {
             preCommitted()
-                    .on(new NoFactLearned(false))
+                    .on(new OutcomeNotLearned(false))
                     .does(new BranchAction.ReadFacts(false))
                     .on(known(Facts.PRE_COMMITTED))
                     .does(new CommitPrepared())
@@ -243,7 +243,7 @@ class ThreePhaseBranchTest {
         @Test
         void finishesAloneAfterARestart() {
             rebuilt()
-                    .on(new NoFactLearned(false))
+                    .on(new OutcomeNotLearned(false))
                     .does(new BranchAction.ReadFacts(false))
                     .on(known(Facts.PRE_COMMITTED))
                     .does(new CommitPrepared());
@@ -252,7 +252,7 @@ class ThreePhaseBranchTest {
         @Test
         void waitsWhileAReplicaAnswers() {
             preCommitted()
-                    .on(new NoFactLearned(true))
+                    .on(new OutcomeNotLearned(true))
                     .on(known(Facts.PRE_COMMITTED))
                     .does();
         }
@@ -282,7 +282,7 @@ class ThreePhaseBranchTest {
 
         @Test
         void neverDecidesAlone_T2() {
-            BranchScript script = prepared().on(new NoFactLearned(false)).finds(Facts.PREPARED);
+            BranchScript script = prepared().on(new OutcomeNotLearned(false)).finds(Facts.PREPARED);
             script.does(new AskPeers(PEERS, TERM));
             script.on(peer(BranchState.PREPARED)).does();
             script.on(peer(BranchState.UNKNOWN)).does();
@@ -292,28 +292,28 @@ class ThreePhaseBranchTest {
 
         @Test
         void doesNotDisturbItsPeersWhileAReplicaAnswersInTime() {
-            prepared().on(new NoFactLearned(true)).finds(Facts.PREPARED).does();
+            prepared().on(new OutcomeNotLearned(true)).finds(Facts.PREPARED).does();
         }
 
         @Test
         void asksItsPeersWhenItsTimeIsUp() {
             prepared()
                     .on(new BranchEvent.DeadlinePassed())
-                    .on(new NoFactLearned(true))
+                    .on(new OutcomeNotLearned(true))
                     .finds(Facts.PREPARED)
                     .does(new AskPeers(PEERS, TERM));
         }
 
         @Test
         void hasNoPeersAfterARestartThoughALatePrepareNamesSome() {
-            rebuilt().on(new NoFactLearned(false)).finds(Facts.PREPARED).does();
+            rebuilt().on(new OutcomeNotLearned(false)).finds(Facts.PREPARED).does();
             FactsRead durable = new FactsRead(Facts.PREPARED, TOKEN, 1, List.of());
             rebuilt()
                     .hears(PREPARE)
                     .does(new BranchAction.ReadFacts(false))
                     .on(durable)
                     .does(YES)
-                    .on(new NoFactLearned(false))
+                    .on(new OutcomeNotLearned(false))
                     .on(durable)
                     .does();
         }
@@ -352,7 +352,7 @@ class ThreePhaseBranchTest {
                     .finds(Facts.PREPARED)
                     .on(new KnownWritten(false))
                     .finds(Facts.UNREADABLE)
-                    .on(new NoFactLearned(false))
+                    .on(new OutcomeNotLearned(false))
                     .finds(Facts.PREPARED)
                     .does();
         }
@@ -362,7 +362,7 @@ class ThreePhaseBranchTest {
             Message later = new Message.Prepare(T, BANK, TERM + 1, J, 10_000, TOKEN, 1);
             BranchScript script = prepared().hears(later).does(YES);
             script.on(peer(BranchState.ABORTED)).does();
-            script.on(new NoFactLearned(false)).finds(Facts.PREPARED).does(new AskPeers(PEERS, TERM + 1));
+            script.on(new OutcomeNotLearned(false)).finds(Facts.PREPARED).does(new AskPeers(PEERS, TERM + 1));
         }
 
         @Test
@@ -391,7 +391,7 @@ class ThreePhaseBranchTest {
 
         @Test
         void ofTwoPhaseCommitAsksNobody_T1() {
-            BranchScript.prepared().on(new NoFactLearned(false)).does();
+            BranchScript.prepared().on(new OutcomeNotLearned(false)).does();
             BranchScript.prepared()
                     .on(new PeerAnswered(
                             TERM, new Reply.StateReported(BranchScript.T, "bank-b", BranchState.ABORTED, List.of())))

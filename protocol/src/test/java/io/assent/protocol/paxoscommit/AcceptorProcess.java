@@ -67,7 +67,7 @@ final class AcceptorProcess {
                 }
                 r.prepared().forEach(p -> truth.accepted(p, Ballot.ZERO, BranchValue.PREPARED));
             }
-            case AcceptorRecord.Kept r -> {
+            case AcceptorRecord.FullState r -> {
                 if (r.state().registrar() != null) {
                     truth.accepted(
                             "r0",
@@ -102,7 +102,7 @@ final class AcceptorProcess {
         if (state.promised().isZero() && !state.branches().containsKey(participant)) {
             var branches = new java.util.TreeMap<>(state.branches());
             branches.put(participant, new Acceptance<>(Ballot.ZERO, BranchValue.ABORTED));
-            AcceptorRecord record = new AcceptorRecord.Kept(
+            AcceptorRecord record = new AcceptorRecord.FullState(
                     new AcceptorState(T, Ballot.ZERO, state.registrar(), branches, state.learned()));
             acceptor.apply(record);
             written.add(record);

@@ -91,7 +91,8 @@ class AcceptorTest {
                 acceptor(A, votes("bank-a"), seal(3), LEARNED))) {
             assertThat(reply(acceptor, phase1a(3))).isEqualTo(rejected(Reason.LEARNED));
             assertThat(reply(acceptor, phase2a(3, Proposal.ABORT))).isEqualTo(rejected(Reason.LEARNED));
-            assertThat(acceptor.on(A, LEARNED)).isEqualTo(new Acceptor.Step(null, new AcceptorReply.Noted()));
+            assertThat(acceptor.on(A, LEARNED))
+                    .isEqualTo(new Acceptor.Step(null, new AcceptorReply.LearnedAcknowledged()));
         }
         assertThat(reply(acceptor(A, votes("bank-a"), LEARNED), votes("bank-a")))
                 .isEqualTo(rejected(Reason.LEARNED));
@@ -163,7 +164,7 @@ class AcceptorTest {
         assertThat(acceptor.kept(T)).isNull();
         Acceptor unlearned = acceptor(A, votes("bank-a"), forget());
         assertThat(unlearned.size()).isEqualTo(1);
-        assertThat(unlearned.kept(T)).isInstanceOf(AcceptorRecord.Kept.class);
+        assertThat(unlearned.kept(T)).isInstanceOf(AcceptorRecord.FullState.class);
     }
 
     @Test
@@ -173,7 +174,8 @@ class AcceptorTest {
             assertThat(reply(acceptor, votes("bank-a"))).isEqualTo(rejected(Reason.FORGOTTEN));
             assertThat(reply(acceptor, phase1a(4))).isEqualTo(rejected(Reason.FORGOTTEN));
             assertThat(reply(acceptor, phase2a(4, Proposal.ABORT))).isEqualTo(rejected(Reason.FORGOTTEN));
-            assertThat(acceptor.on(A, LEARNED)).isEqualTo(new Acceptor.Step(null, new AcceptorReply.Noted()));
+            assertThat(acceptor.on(A, LEARNED))
+                    .isEqualTo(new Acceptor.Step(null, new AcceptorReply.LearnedAcknowledged()));
         }
     }
 

@@ -268,11 +268,11 @@ final class CoordinatorScript {
     }
 
     CoordinatorScript looks() {
-        return on(new CoordinatorEvent.Looked(log.read(T)));
+        return on(new CoordinatorEvent.StatusRead(log.read(T)));
     }
 
     CoordinatorScript looks(TransactionStatus standing) {
-        return on(new CoordinatorEvent.Looked(standing));
+        return on(new CoordinatorEvent.StatusRead(standing));
     }
 
     // Acceptors
@@ -313,7 +313,7 @@ final class CoordinatorScript {
     List<CoordinatorEvent> asksInVain(AcceptorId acceptor) {
         List<CoordinatorEvent> late = new ArrayList<>();
         for (AcceptorCall call : asked(acceptor)) {
-            late.add(new CoordinatorEvent.Consulted(call, answer(acceptor, call.request())));
+            late.add(new CoordinatorEvent.ReplicaReplied(call, answer(acceptor, call.request())));
         }
         assertThat(late).as("asked of %s", acceptor).isNotEmpty();
         return late;
@@ -330,11 +330,11 @@ final class CoordinatorScript {
     }
 
     private CoordinatorScript consulted(AcceptorCall call, AcceptorReply reply) {
-        return on(new CoordinatorEvent.Consulted(call, reply));
+        return on(new CoordinatorEvent.ReplicaReplied(call, reply));
     }
 
     private List<AcceptorCall> asked(AcceptorId acceptor) {
-        return role().asked().stream()
+        return role().pendingRequests().stream()
                 .map(AcceptorCall.class::cast)
                 .filter(call -> call.to().equals(acceptor))
                 .toList();
@@ -356,7 +356,7 @@ final class CoordinatorScript {
     }
 
     CoordinatorScript asks(String... expected) {
-        assertThat(role().asked().stream()
+        assertThat(role().pendingRequests().stream()
                         .map(CoordinatorScript::describe)
                         .distinct()
                         .toList())

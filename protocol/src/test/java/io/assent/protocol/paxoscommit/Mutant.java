@@ -54,7 +54,7 @@ enum Mutant {
     }
 
     private static AcceptorState.Step keep(AcceptorState next, AcceptorReply reply) {
-        return new AcceptorState.Step(next, new AcceptorRecord.Kept(next), reply);
+        return new AcceptorState.Step(next, new AcceptorRecord.FullState(next), reply);
     }
 
     private static SortedMap<String, Acceptance<BranchValue>> with(

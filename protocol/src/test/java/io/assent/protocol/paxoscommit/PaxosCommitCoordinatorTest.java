@@ -91,7 +91,7 @@ class PaxosCommitCoordinatorTest {
 
     private static CoordinatorEvent report(AcceptorId by) {
         List<String> both = List.of("bank-a", "bank-b");
-        return new CoordinatorEvent.Consulted(
+        return new CoordinatorEvent.ReplicaReplied(
                 new AcceptorCall(by, new AcceptorRequest.VoteBundle(T, PaxosScript.J, both)),
                 new AcceptorReply.VotesAccepted(T, PaxosScript.J, both));
     }

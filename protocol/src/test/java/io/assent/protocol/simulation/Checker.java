@@ -70,7 +70,7 @@ final class Checker {
         require(other == null, "I19", truth(id), "term and sequence number repeat");
     }
 
-    void begunUnder(String key, TransactionId id) {
+    void findByKey(String key, TransactionId id) {
         TransactionId other = keys.put(key, id);
         boolean same = other == null || other.equals(id) || horizon.covers(other) || horizon.covers(id);
         require(same, "I14", truth(id), "one key began two transactions");
@@ -432,14 +432,14 @@ final class Checker {
     }
 
     /** Somebody does not wait any longer for all members to pre-commit. */
-    void patienceEnded(TransactionId id) {
-        truth(id).patienceEnded = true;
+    void preCommitTimedOut(TransactionId id) {
+        truth(id).preCommitTimedOut = true;
     }
 
     /** I18: while all can be reached nobody is uncertain any more when the first effect shows. */
     private static void allKnow(TransactionTruth truth) {
         boolean first = truth.branches().values().stream().noneMatch(branch -> branch.committed);
-        if (truth.id.protocol() != Protocol.THREE_PHASE || !first || truth.patienceEnded) {
+        if (truth.id.protocol() != Protocol.THREE_PHASE || !first || truth.preCommitTimedOut) {
             return;
         }
         for (Member member : truth.members) {

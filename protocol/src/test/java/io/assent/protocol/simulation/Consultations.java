@@ -201,9 +201,10 @@ final class Consultations {
 
     void consult(TransactionId id, ReplicaRequest asked, int attempt) {
         Entry entry = leader.entry(id);
-        boolean needed =
-                leader.isAlive() && entry != null && entry.role().asked().contains(asked);
-        if (needed && attempt == 0 && asked instanceof AcceptorCall call && call.patient()) {
+        boolean needed = leader.isAlive()
+                && entry != null
+                && entry.role().pendingRequests().contains(asked);
+        if (needed && attempt == 0 && asked instanceof AcceptorCall call && call.delayed()) {
             scheduler.after(scheduler.between(20, 200), "relay after all", () -> consult(id, asked, 1));
         } else if (needed && asked instanceof AcceptorCall call) {
             ask(call.to(), call.request(), reply -> consulted(id, call, reply));
@@ -219,11 +220,11 @@ final class Consultations {
             }
             leader.advance(
                     entry,
-                    world.seams().lead(entry.role(), new CoordinatorEvent.Consulted(call, reply), leader.now()),
+                    world.seams().lead(entry.role(), new CoordinatorEvent.ReplicaReplied(call, reply), leader.now()),
                     false);
             if (reply instanceof AcceptorReply.Rejected rejected && rejected.reason() == AcceptorReply.Reason.SEALED) {
                 world.trace().moment("a seal is in the way of a ballot");
-                fence.isInTheWay(id);
+                fence.scheduleSealFor(id);
             }
             settle();
         }

@@ -81,8 +81,8 @@ final class CoordinatorMutants {
         append.addAll(more.append());
         List<Message> send = new ArrayList<>(step.send());
         send.addAll(more.send());
-        List<ReplicaRequest> ask = new ArrayList<>(step.ask());
-        ask.addAll(more.ask());
+        List<ReplicaRequest> ask = new ArrayList<>(step.requests());
+        ask.addAll(more.requests());
         return new Step(more.next(), append, send, ask, step.refusal());
     }
 
@@ -183,9 +183,10 @@ final class CoordinatorMutants {
     static final class OwnedMeansDead extends Seams {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
-            return event instanceof CoordinatorEvent.Applied applied && applied.fact() instanceof ApplyResult.OwnedBy
+            return event instanceof CoordinatorEvent.Applied applied
+                            && applied.appliedResult() instanceof ApplyResult.OwnedBy
                     ? super.lead(
-                            role, new CoordinatorEvent.Applied(applied.record(), Known.DEAD, applied.standing()), now)
+                            role, new CoordinatorEvent.Applied(applied.record(), Known.DEAD, applied.current()), now)
                     : super.lead(role, event, now);
         }
     }
@@ -205,7 +206,7 @@ final class CoordinatorMutants {
         @Override
         ApplyResult apply(GroupState state, LogRecord record, long entryTerm) {
             if (record instanceof LogRecord.Enrolled enrolled && enrolled.key() != null) {
-                GroupState.KeyedBegin holder = state.begunUnder(enrolled.key());
+                GroupState.KeyedBegin holder = state.findByKey(enrolled.key());
                 boolean refused = holder != null && !holder.transaction().equals(enrolled.transaction());
                 if (refused && entryTerm == enrolled.transaction().birthTerm()) {
                     return new ApplyResult.KeyOf(holder.transaction(), true);
@@ -227,7 +228,7 @@ final class CoordinatorMutants {
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             if (event instanceof CoordinatorEvent.TimerFired && role.phase() == Phase.PREPARING) {
                 Step step = new Step(role, List.of(), List.of(), null);
-                for (Message message : role.owed()) {
+                for (Message message : role.pendingMessages()) {
                     Reply yes = new Reply.Voted(message.transaction(), message.branch(), Vote.YES, null);
                     step = then(step, new CoordinatorEvent.Replied(message, yes), now);
                 }

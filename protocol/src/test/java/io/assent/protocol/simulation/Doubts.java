@@ -113,7 +113,7 @@ final class Doubts {
     }
 
     private void leftAlone(Slot slot) {
-        process.feed(slot, new BranchEvent.NoFactLearned(slot.answered));
+        process.feed(slot, new BranchEvent.OutcomeNotLearned(slot.answered));
         process.settle(slot);
     }
 
@@ -121,19 +121,19 @@ final class Doubts {
     void mayFinishAlone(Slot slot, BranchEvent event) {
         PendingOperation operation = slot.branch.operation();
         if (operation != null
-                && operation.cause() instanceof PendingOperation.LeftAlone left
-                && !left.anybodyAnswered()
+                && operation.cause() instanceof PendingOperation.FailedLookup left
+                && !left.coordinatorReachable()
                 && event instanceof BranchEvent.FactsRead read
                 && read.facts() == Facts.PRE_COMMITTED) {
-            world.checker().patienceEnded(slot.branch.transaction());
+            world.checker().preCommitTimedOut(slot.branch.transaction());
             world.trace().moment("pre-committed branch finished alone");
         }
     }
 
     private void impatient(Slot slot, int since) {
         if (process.has(slot, since)) {
-            world.checker().patienceEnded(slot.branch.transaction());
-            process.feed(slot, new BranchEvent.PatienceEnded());
+            world.checker().preCommitTimedOut(slot.branch.transaction());
+            process.feed(slot, new BranchEvent.PreCommitTimedOut());
             process.settle(slot);
         }
     }

@@ -144,7 +144,7 @@ final class Initiator {
 
     private void begun(@Nullable TransactionId begun) {
         if (begun != null && key != null) {
-            world.checker().begunUnder(key, begun);
+            world.checker().findByKey(key, begun);
         }
         if (begun == null || id != null || over) {
             return;

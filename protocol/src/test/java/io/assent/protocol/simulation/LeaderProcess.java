@@ -126,8 +126,8 @@ final class LeaderProcess implements LeaderTable {
     public String toString() {
         return " in hand: "
                 + table.values().stream()
-                        .map(entry ->
-                                world.name(entry.role.id()) + " " + entry.role.phase() + " asks " + entry.role.asked())
+                        .map(entry -> world.name(entry.role.id()) + " " + entry.role.phase() + " asks "
+                                + entry.role.pendingRequests())
                         .toList();
     }
 
@@ -221,7 +221,7 @@ final class LeaderProcess implements LeaderTable {
             answer.accept(null);
             return;
         }
-        GroupState.KeyedBegin before = key == null ? null : state().begunUnder(key);
+        GroupState.KeyedBegin before = key == null ? null : state().findByKey(key);
         if (before != null) {
             world.trace().moment("begin repeated by key");
             answer.accept(before.transaction());
@@ -258,7 +258,7 @@ final class LeaderProcess implements LeaderTable {
 
     /** Whose the key is now: what became of the record of a begin is told by the key alone. */
     private @Nullable TransactionId keyed(String key) {
-        GroupState.KeyedBegin holder = alive ? state().begunUnder(key) : null;
+        GroupState.KeyedBegin holder = alive ? state().findByKey(key) : null;
         return holder == null ? null : holder.transaction();
     }
 
@@ -323,7 +323,7 @@ final class LeaderProcess implements LeaderTable {
         for (Message message : step.send()) {
             deliver(message, 0);
         }
-        for (ReplicaRequest asked : step.ask()) {
+        for (ReplicaRequest asked : step.requests()) {
             consultations.consult(next.id(), asked, 0);
         }
         if (next.phase() == Phase.DEPOSED) {
@@ -369,7 +369,7 @@ final class LeaderProcess implements LeaderTable {
             Entry entry = table.get(id);
             if (alive && entry != null && entry.role.timer() == timer) {
                 if (timer == Timer.PRE_COMMIT_NOTICE) {
-                    world.checker().patienceEnded(id);
+                    world.checker().preCommitTimedOut(id);
                     world.trace().moment("a leader waited in vain for a member to pre-commit");
                 }
                 advance(entry, world.seams().lead(entry.role, new CoordinatorEvent.TimerFired(), now()), false);
@@ -466,7 +466,7 @@ final class LeaderProcess implements LeaderTable {
         if (!alive || entry == null) {
             return;
         }
-        for (Message owed : entry.role.owed()) {
+        for (Message owed : entry.role.pendingMessages()) {
             if (owed.getClass() == message.getClass() && owed.branch().equals(message.branch())) {
                 deliver(owed, attempt);
             }

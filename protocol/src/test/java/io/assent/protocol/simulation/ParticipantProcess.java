@@ -389,7 +389,7 @@ final class ParticipantProcess {
         slot.answersPreCommit = event instanceof BranchEvent.MessageReceived received
                 ? received.message() instanceof Message.PreCommit
                 : operation != null
-                        && operation.cause() instanceof PendingOperation.Asked asked
+                        && operation.cause() instanceof PendingOperation.IncomingMessage asked
                         && asked.message() instanceof Message.PreCommit;
         slot.branch = step.next();
         for (BranchAction action : step.actions()) {

@@ -41,7 +41,7 @@ final class PaxosMutants {
         for (AcceptorList.Entry acceptor : role.place().acceptors().acceptors()) {
             last = CoordinatorMutants.then(
                     last,
-                    new CoordinatorEvent.Consulted(
+                    new CoordinatorEvent.ReplicaReplied(
                             new AcceptorCall(acceptor.id(), abort), new AcceptorReply.Phase2b(role.id(), ballot)),
                     now);
         }
@@ -51,12 +51,12 @@ final class PaxosMutants {
     static final class RecoveryAborts extends Seams {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
-            return event instanceof CoordinatorEvent.Consulted consulted
+            return event instanceof CoordinatorEvent.ReplicaReplied consulted
                             && consulted.answer() instanceof AcceptorReply.Phase1b promise
                     ? super.lead(
                             role,
-                            new CoordinatorEvent.Consulted(
-                                    consulted.asked(),
+                            new CoordinatorEvent.ReplicaReplied(
+                                    consulted.request(),
                                     new AcceptorReply.Phase1b(
                                             promise.transaction(), promise.ballot(), null, new TreeMap<>())),
                             now)
@@ -68,7 +68,7 @@ final class PaxosMutants {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
-            for (ReplicaRequest asked : step.ask()) {
+            for (ReplicaRequest asked : step.requests()) {
                 if (asked instanceof AcceptorCall call
                         && call.request() instanceof AcceptorRequest.Phase2a proposed
                         && proposed.proposal().equals(Proposal.ABORT)
@@ -181,7 +181,7 @@ final class PaxosMutants {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
-            return event instanceof CoordinatorEvent.Consulted
+            return event instanceof CoordinatorEvent.ReplicaReplied
                             && step.next() instanceof PaxosCommitCoordinator next
                             && next.phase() == Phase.DEPOSED
                     ? Step.between(role, expired(next), step.append(), step.refusal())

@@ -73,7 +73,7 @@ final class PaxosWords {
                 "says SEALED " + upTo(r.seal().horizon()) + ", not LEARNED here: " + names(world, r.held());
             case AcceptorReply.SealRefused r -> "says REFUSED: ballot " + r.promised() + " is promised";
             case AcceptorReply.Unlearned r -> "says what is not LEARNED here: " + names(world, r.held());
-            case AcceptorReply.Noted r -> "has noted " + of(world, request);
+            case AcceptorReply.LearnedAcknowledged r -> "has noted " + of(world, request);
             case AcceptorReply.Forgotten r -> "has forgotten all " + upTo(r.horizon());
             case AcceptorReply.RoundsTaken r -> "has taken round " + r.first();
         };

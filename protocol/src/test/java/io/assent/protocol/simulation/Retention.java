@@ -71,7 +71,7 @@ final class Retention {
     /** Whether records of an earlier leader have ended it. */
     private void look(Entry entry) {
         CoordinatorEvent event =
-                new CoordinatorEvent.Looked(node.state().read(entry.role().id()));
+                new CoordinatorEvent.StatusRead(node.state().read(entry.role().id()));
         Step step = world.seams().lead(entry.role(), event, leader.now());
         if (step.next().settled()) {
             world.trace().moment("ended by records of an earlier leader");

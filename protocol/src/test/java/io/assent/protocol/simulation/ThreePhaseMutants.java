@@ -34,7 +34,7 @@ final class ThreePhaseMutants {
     static final class UncertainAborts extends Seams {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
-            boolean alone = event instanceof BranchEvent.NoFactLearned left && !left.anybodyAnswered();
+            boolean alone = event instanceof BranchEvent.OutcomeNotLearned left && !left.coordinatorReachable();
             return super.participate(
                     branch,
                     alone && isPrepared(branch) && runsThreePhase(branch)
@@ -99,7 +99,7 @@ final class ThreePhaseMutants {
             if (runsThreePhase(branch)) {
                 return super.participate(branch, event);
             }
-            if (event instanceof BranchEvent.NoFactLearned && isPrepared(branch)) {
+            if (event instanceof BranchEvent.OutcomeNotLearned && isPrepared(branch)) {
                 List<Member> peers = branch.members().stream()
                         .filter(member -> !member.participant().equals(branch.participant()))
                         .toList();

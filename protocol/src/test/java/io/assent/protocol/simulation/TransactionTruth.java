@@ -40,7 +40,7 @@ final class TransactionTruth {
     @Nullable
     Tally tally;
     /** Whether somebody stopped waiting for members to pre-commit, or finished because no coordinator answered. */
-    boolean patienceEnded;
+    boolean preCommitTimedOut;
 
     @Nullable
     String onePhase;

@@ -42,7 +42,7 @@ class EndingTest {
     void acked_aTransactionIsFinishedWhenEveryYesVoterAcknowledged() {
         state.apply(decide(T, A, READER, B), 5);
         assertThat(state.apply(acknowledged(T, "b"), 5)).isEqualTo(Known.COMMITTED);
-        assertThat(open(state, T).owing()).containsExactly(A);
+        assertThat(open(state, T).unacknowledgedMembers()).containsExactly(A);
         assertThat(state.apply(acknowledged(T, "a"), 6)).isEqualTo(Known.COMMITTED);
         assertFinished(state, T, Outcome.COMMITTED, A_COMMITTED, READER_LEFT, B_COMMITTED);
         assertThat(state.open()).isEmpty();
@@ -52,7 +52,7 @@ class EndingTest {
     void acked_ofOthersThanYesVotersFinishesNothing() {
         state.apply(decide(T, A, READER), 5);
         state.apply(acknowledged(T, "reader", "stranger"), 5);
-        assertThat(open(state, T).owing()).containsExactly(A);
+        assertThat(open(state, T).unacknowledgedMembers()).containsExactly(A);
     }
 
     @Test
@@ -71,7 +71,7 @@ class EndingTest {
         state.apply(GroupScript.enroll(T, A), 5);
         state.apply(acknowledged(T, "a"), 5);
         state.apply(decide(T, A), 5);
-        assertThat(open(state, T).owing()).containsExactly(A);
+        assertThat(open(state, T).unacknowledgedMembers()).containsExactly(A);
     }
 
     @Test
@@ -89,9 +89,9 @@ class EndingTest {
     void heuristic_isTheParticipantsAnswerToCommit() {
         state.apply(decide(T, A, B), 5);
         state.apply(heuristic(T, "a"), 5);
-        assertThat(open(state, T).owing()).containsExactly(B);
+        assertThat(open(state, T).unacknowledgedMembers()).containsExactly(B);
         state.apply(resolved(T, "a"), 5);
-        assertThat(open(state, T).owing()).containsExactly(B);
+        assertThat(open(state, T).unacknowledgedMembers()).containsExactly(B);
         state.apply(acknowledged(T, "b"), 5);
         assertFinished(state, T, Outcome.COMMITTED, A_COMMITTED, B_COMMITTED);
     }
@@ -115,7 +115,7 @@ class EndingTest {
         state.apply(heuristic(aborted, "b"), 6);
         assertThat(open(state, T).phase()).isEqualTo(Phase.COMMITTED);
         assertThat(MemberVote.of(open(state, T).members())).containsExactly(A_COMMITTED, READER_LEFT);
-        assertThat(open(state, T).owing()).isEmpty();
+        assertThat(open(state, T).unacknowledgedMembers()).isEmpty();
         assertThat(open(state, aborted).phase()).isEqualTo(Phase.ABORTED);
         state.apply(resolved(T, "a"), 6);
         state.apply(resolved(aborted, "b"), 6);

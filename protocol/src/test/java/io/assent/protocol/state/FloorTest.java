@@ -93,7 +93,7 @@ class FloorTest {
 
     @Test
     void aRestoredGroupStartsWithoutAFloorAndPresumesNothing() {
-        state.foundAnew(founding(Births.INCARNATION + 1, Births.INCARNATION));
+        state.restoreAs(founding(Births.INCARNATION + 1, Births.INCARNATION));
         assertThat(state.floor()).isEqualTo(Horizon.NONE);
         assertThat(outcomes(state)).containsExactly(Status.COMMITTED, Status.EXPIRED, Status.EXPIRED);
     }

@@ -51,9 +51,9 @@ class FoundedAnewTest {
                 new TransactionId.Birth(Births.GROUP, NEXT, term, sequence), Protocol.TWO_PHASE, 1, KEY);
     }
 
-    private GroupState foundAnew() {
+    private GroupState restoreAs() {
         state.advance(5);
-        state.foundAnew(new LogRecord.Founded(NEXT, KEY, Births.INCARNATION, GroupScript.ALL_SLOTS));
+        state.restoreAs(new LogRecord.Founded(NEXT, KEY, Births.INCARNATION, GroupScript.ALL_SLOTS));
         return state;
     }
 
@@ -66,7 +66,7 @@ class FoundedAnewTest {
         state.apply(decide(old(5, 1), A, B), 5);
         state.apply(acknowledged(old(5, 1), "a", "b"), 5);
         state.apply(abort(old(5, 2)), 5);
-        foundAnew();
+        restoreAs();
 
         assertThat(told(old(5, 1))).isEqualTo(Status.COMMITTED);
         assertThat(told(old(5, 2))).isEqualTo(Status.ABORTED);
@@ -81,9 +81,9 @@ class FoundedAnewTest {
     void aCommitThatIsOwedIsStillOwedAndEndsAsAlways_D4() {
         state.apply(decide(old(5, 1), A, B), 5);
         state.apply(acknowledged(old(5, 1), "a"), 5);
-        foundAnew();
+        restoreAs();
 
-        assertThat(GroupScript.open(state, old(5, 1)).owing()).containsExactly(B);
+        assertThat(GroupScript.open(state, old(5, 1)).unacknowledgedMembers()).containsExactly(B);
         assertThat(state.apply(acknowledged(old(5, 1), "b"), 6)).isEqualTo(Known.COMMITTED);
         assertThat(state.open()).isEmpty();
         assertThat(told(old(5, 1))).isEqualTo(Status.COMMITTED);
@@ -94,7 +94,7 @@ class FoundedAnewTest {
     @Test
     void theOnlyMemberIsStillAskedForItsOutcome_D4() {
         state.apply(onePhase(old(5, 1)), 5);
-        foundAnew();
+        restoreAs();
 
         assertThat(told(old(5, 1))).isEqualTo(Status.PENDING);
         assertThat(state.apply(onePhaseResult(old(5, 1), Outcome.COMMITTED), 6)).isEqualTo(Known.COMMITTED);
@@ -105,7 +105,7 @@ class FoundedAnewTest {
     @EnumSource(Protocol.class)
     void whatTheBackupDoesNotHoldMayHaveCommittedAfterIt_D4(Protocol protocol) {
         state.apply(GroupScript.acceptors(1, 2, 3), 5);
-        foundAnew();
+        restoreAs();
         state.advance(9);
 
         for (long term = 1; term < 12; term++) {
@@ -121,7 +121,7 @@ class FoundedAnewTest {
     void whatWasUndecidedMayHaveBeenDecidedAfterTheBackup_D4() {
         state.apply(enroll(old(5, 1), A, B), 5);
         state.apply(enrollUnder("key", "digest", old(5, 2)), 5);
-        foundAnew();
+        restoreAs();
         state.advance(9);
 
         assertThat(told(old(5, 1))).isEqualTo(Status.EXPIRED);
@@ -134,7 +134,7 @@ class FoundedAnewTest {
 
     @Test
     void theLostClusterMayHaveUsedTheTermsThatFollow_D4() {
-        foundAnew();
+        restoreAs();
         state.apply(decide(fresh(6, 1), A), 6);
         state.apply(acknowledged(fresh(6, 1), "a"), 6);
 
@@ -145,7 +145,7 @@ class FoundedAnewTest {
 
     @Test
     void newTransactionsAreJudgedByTheirOwnTerms_U1() {
-        foundAnew();
+        restoreAs();
         state.advance(7);
 
         assertThat(told(fresh(6, 3))).isEqualTo(Status.ABORTED);
@@ -158,7 +158,7 @@ class FoundedAnewTest {
         state.apply(decide(old(5, 1), A), 5);
         state.apply(decide(old(5, 2), A), 5);
         state.apply(acknowledged(old(5, 2), "a"), 5);
-        foundAnew();
+        restoreAs();
         state.apply(decide(fresh(6, 0), A), 6);
 
         state.apply(forget(5, 9), 6);
@@ -173,9 +173,9 @@ class FoundedAnewTest {
     @Test
     void aSnapshotKeepsTheEarlierIncarnationsAndTheirKeys_G2() {
         state.apply(decide(old(5, 1), A), 5);
-        foundAnew();
+        restoreAs();
         state.apply(decide(fresh(6, 0), A), 6);
-        state.foundAnew(founding(NEXT + 1, NEXT));
+        state.restoreAs(founding(NEXT + 1, NEXT));
         GroupState copy = restored(snapshot(state));
 
         assertThat(copy.earlier()).isEqualTo(state.earlier()).hasSize(2);
@@ -190,9 +190,9 @@ class FoundedAnewTest {
     @Test
     void onlyAnIncarnationThatSortsAfterTheLastOneFollowsIt() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> state.foundAnew(founding(Births.INCARNATION - 1, Births.INCARNATION)));
-        assertThatIllegalArgumentException().isThrownBy(() -> state.foundAnew(founding(NEXT, 0)));
+                .isThrownBy(() -> state.restoreAs(founding(Births.INCARNATION - 1, Births.INCARNATION)));
+        assertThatIllegalArgumentException().isThrownBy(() -> state.restoreAs(founding(NEXT, 0)));
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new GroupState(Births.GROUP).foundAnew(founding(NEXT, 0)));
+                .isThrownBy(() -> new GroupState(Births.GROUP).restoreAs(founding(NEXT, 0)));
     }
 }

@@ -41,10 +41,10 @@ final class GroupModel {
 
         boolean finished() {
             boolean terminal = phase.equals("COMMITTED") || phase.equals("ABORTED");
-            return terminal && owing().isEmpty() && !resolved.containsValue(false);
+            return terminal && unacknowledgedMembers().isEmpty() && !resolved.containsValue(false);
         }
 
-        List<String> owing() {
+        List<String> unacknowledgedMembers() {
             return members.filter(any -> phase.equals("COMMITTED")).orElse(List.of()).stream()
                     .filter(m -> m.vote() == Vote.YES && !acknowledged.contains(m.participant()))
                     .map(Member::participant)
@@ -185,7 +185,7 @@ final class GroupModel {
     }
 
     /** The idempotency key's transaction, as text. */
-    String begunUnder(String key) {
+    String findByKey(String key) {
         return String.valueOf(keys.get(key));
     }
 
@@ -204,7 +204,7 @@ final class GroupModel {
         boolean aborted = known.phase.equals("ABORTED");
         String members = aborted || known.members.isEmpty() ? "" : votes(known.members.get());
         return "open " + known.phase + (known.undecided() ? " owner " + known.owner : "") + " members " + members
-                + " owing " + known.owing() + " heuristics " + known.resolved;
+                + " owing " + known.unacknowledgedMembers() + " heuristics " + known.resolved;
     }
 
     /** The same words for what the real state says. */
@@ -227,7 +227,7 @@ final class GroupModel {
         boolean undecided = open.phase() == OpenTransaction.Phase.ENROLLED;
         return "open " + open.phase() + (undecided ? " owner " + open.owner() : "") + " members "
                 + (open.members() == null ? "" : votes(open.members())) + " owing "
-                + open.owing().stream().map(Member::participant).toList() + " heuristics " + resolved;
+                + open.unacknowledgedMembers().stream().map(Member::participant).toList() + " heuristics " + resolved;
     }
 
     private static String votes(List<Member> members) {

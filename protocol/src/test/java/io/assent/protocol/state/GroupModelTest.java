@@ -228,10 +228,10 @@ class GroupModelTest {
             for (TransactionId id : observed) {
                 assertThat(GroupModel.describe(state.read(id))).as(when).isEqualTo(model.read(id));
             }
-            GroupState.KeyedBegin begun = state.begunUnder("k");
+            GroupState.KeyedBegin begun = state.findByKey("k");
             assertThat(String.valueOf(begun == null ? null : begun.transaction()))
                     .as(when)
-                    .isEqualTo(model.begunUnder("k"));
+                    .isEqualTo(model.findByKey("k"));
         }
     }
 }

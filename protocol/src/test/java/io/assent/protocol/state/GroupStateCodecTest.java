@@ -89,7 +89,7 @@ class GroupStateCodecTest {
         assertThat(copy.founded()).isEqualTo(state.founded());
         assertThat(copy.incarnationKey()).isEqualTo(Births.KEY);
         assertThat(copy.finishedCount()).isEqualTo(state.finishedCount()).isEqualTo(4);
-        assertThat(copy.begunUnder("k")).isEqualTo(new GroupState.KeyedBegin(t(3), "digest"));
+        assertThat(copy.findByKey("k")).isEqualTo(new GroupState.KeyedBegin(t(3), "digest"));
         assertThat(copy.group()).isEqualTo(Births.GROUP);
     }
 

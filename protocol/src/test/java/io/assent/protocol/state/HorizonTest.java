@@ -145,7 +145,7 @@ class HorizonTest {
         assertThat(state.read(T)).isEqualTo(EXPIRED);
         assertThat(state.apply(decide(T, A), 6)).isEqualTo(Known.EXPIRED);
         assertThat(state.open()).isEmpty();
-        assertThat(state.begunUnder("k")).isNull();
+        assertThat(state.findByKey("k")).isNull();
         assertThat(state.horizon()).isEqualTo(Horizon.NONE);
         assertThat(state.marks()).isEmpty();
         TransactionId young = Births.bornElsewhere(6, 0);

@@ -67,7 +67,7 @@ class KeyedBeginTest {
     @Test
     void D2_aFreeKeyIsTaken() {
         assertThat(state.apply(enrollUnder("k", "digest", T), 5)).isEqualTo(Known.APPLIED);
-        assertThat(state.begunUnder("k")).isEqualTo(new KeyedBegin(T, "digest"));
+        assertThat(state.findByKey("k")).isEqualTo(new KeyedBegin(T, "digest"));
         assertThat(open(state, T).members()).isNull();
     }
 
@@ -76,7 +76,7 @@ class KeyedBeginTest {
         state.apply(enrollUnder("k", "digest", T), 5);
         assertThat(state.apply(enrollUnder("k", "digest", LATER), 5)).isEqualTo(new ApplyResult.KeyOf(T, true));
         assertThat(state.apply(enrollUnder("k", "other", LATER), 5)).isEqualTo(new ApplyResult.KeyOf(T, false));
-        assertThat(state.begunUnder("k")).isEqualTo(new KeyedBegin(T, "digest"));
+        assertThat(state.findByKey("k")).isEqualTo(new KeyedBegin(T, "digest"));
         assertFinished(state, LATER, Outcome.ABORTED);
     }
 
@@ -86,11 +86,11 @@ class KeyedBeginTest {
         state.apply(decide(T), 5);
         state.apply(enrollUnder("k", "digest", LATER), 5);
         state.apply(forget(5, 0), 5);
-        assertThat(state.begunUnder("k")).isNull();
+        assertThat(state.findByKey("k")).isNull();
 
         assertThat(state.apply(enrollUnder("k", "digest", LATER), 5)).isEqualTo(Known.ABORTED);
         assertThat(state.open()).isEmpty();
-        assertThat(state.begunUnder("k")).isNull();
+        assertThat(state.findByKey("k")).isNull();
         assertThat(state.apply(decide(LATER, A), 5)).isEqualTo(Known.ABORTED);
         assertThat(state.apply(adopt(LATER), 6)).isEqualTo(Known.ABORTED);
     }
@@ -123,7 +123,7 @@ class KeyedBeginTest {
     void D2_anAbortedBeginTakesNoKey() {
         state.apply(abort(T), 5);
         assertThat(state.apply(enrollUnder("k", "digest", T), 5)).isEqualTo(Known.ABORTED);
-        assertThat(state.begunUnder("k")).isNull();
+        assertThat(state.findByKey("k")).isNull();
     }
 
     @Test
@@ -137,7 +137,7 @@ class KeyedBeginTest {
     void D2_theSameBeginTwiceIsTheSameAsOnce_G3() {
         state.apply(enrollUnder("k", "digest", T), 5);
         assertThat(state.apply(enrollUnder("k", "digest", T), 5)).isEqualTo(Known.APPLIED);
-        assertThat(state.begunUnder("k")).isEqualTo(new KeyedBegin(T, "digest"));
+        assertThat(state.findByKey("k")).isEqualTo(new KeyedBegin(T, "digest"));
     }
 
     @Test
@@ -145,7 +145,7 @@ class KeyedBeginTest {
         GroupState half = new GroupState(Births.GROUP);
         half.apply(GroupScript.founding(List.of(new SlotRange(0, 100), new SlotRange(0x31C3 + 1, 16_383))), 1);
         assertThat(half.apply(enrollUnder("123456789", "", T), 5)).isEqualTo(Known.SLOT_ELSEWHERE);
-        assertThat(half.begunUnder("123456789")).isNull();
+        assertThat(half.findByKey("123456789")).isNull();
         assertFinished(half, T, Outcome.ABORTED);
         assertThat(half.apply(enrollUnder("123456789", "", T), 5)).isEqualTo(Known.SLOT_ELSEWHERE);
     }
@@ -160,7 +160,7 @@ class KeyedBeginTest {
     @Test
     void G1_aKeyedEnrollOfAnotherTermThanTheBirthTakesNoKey() {
         assertThat(state.apply(enrollUnder("k", "digest", T), 6)).isEqualTo(Known.DEAD);
-        assertThat(state.begunUnder("k")).isNull();
+        assertThat(state.findByKey("k")).isNull();
     }
 
     @Test
@@ -169,17 +169,17 @@ class KeyedBeginTest {
         state.apply(enrollUnder("l", "digest", LATER), 5);
         state.apply(decide(T), 5);
         state.apply(forget(5, 0), 5);
-        assertThat(state.begunUnder("k")).isNull();
-        assertThat(state.begunUnder("l")).isEqualTo(new KeyedBegin(LATER, "digest"));
+        assertThat(state.findByKey("k")).isNull();
+        assertThat(state.findByKey("l")).isEqualTo(new KeyedBegin(LATER, "digest"));
         TransactionId again = Births.born(5, 2);
         assertThat(state.apply(enrollUnder("k", "digest", again), 5)).isEqualTo(Known.APPLIED);
-        assertThat(state.begunUnder("k")).isEqualTo(new KeyedBegin(again, "digest"));
+        assertThat(state.findByKey("k")).isEqualTo(new KeyedBegin(again, "digest"));
     }
 
     @Test
     void D2_aKeyIsKeptThroughTheCommitOfItsTransaction() {
         state.apply(enrollUnder("k", "digest", T), 5);
         state.apply(decide(T, A), 5);
-        assertThat(state.begunUnder("k")).isEqualTo(new KeyedBegin(T, "digest"));
+        assertThat(state.findByKey("k")).isEqualTo(new KeyedBegin(T, "digest"));
     }
 }

@@ -41,7 +41,9 @@ final class AcceptorAnswers {
         this.world = world;
         group = world.acceptors();
         id = world.role().id();
-        asked = world.role().asked().stream().map(AcceptorCall.class::cast).toList();
+        asked = world.role().pendingRequests().stream()
+                .map(AcceptorCall.class::cast)
+                .toList();
     }
 
     /**
@@ -83,7 +85,7 @@ final class AcceptorAnswers {
     }
 
     private Heard heard(AcceptorGroup acceptors, AcceptorCall call, AcceptorReply reply) {
-        return new Heard(acceptors, new CoordinatorEvent.Consulted(call, reply), group);
+        return new Heard(acceptors, new CoordinatorEvent.ReplicaReplied(call, reply), group);
     }
 
     private Heard heard(AcceptorId from, AcceptorRequest request, AcceptorReply reply) {
@@ -117,7 +119,7 @@ final class AcceptorAnswers {
         AcceptorGroup.One known = step.reply() instanceof AcceptorReply.Phase2b r ? next.heard(r.ballot()) : next;
         return new Heard(
                 group.with(index, known),
-                new CoordinatorEvent.Consulted(call, step.reply()),
+                new CoordinatorEvent.ReplicaReplied(call, step.reply()),
                 group.simple() ? group : group.with(index, next));
     }
 

@@ -87,7 +87,7 @@ final class AcceptorWords {
             case AcceptorReply.SealRefused r -> "rejected";
             case AcceptorReply.Unlearned r -> r.held().contains(id) ? "listed" : "not listed";
             case AcceptorReply.Misaddressed r -> "";
-            case AcceptorReply.Noted r -> "";
+            case AcceptorReply.LearnedAcknowledged r -> "";
             case AcceptorReply.Forgotten r -> "";
             case AcceptorReply.RoundsTaken r -> "";
         };

@@ -133,10 +133,10 @@ final class BranchExploration extends Exploration<BranchWorld> {
         happen(world, new BranchEvent.VoteRequested());
         happen(world, new BranchEvent.WorkAbandoned());
         happen(world, new BranchEvent.FoundPrepared(null, null));
-        happen(world, new BranchEvent.NoFactLearned(true));
-        happen(world, new BranchEvent.NoFactLearned(false));
+        happen(world, new BranchEvent.OutcomeNotLearned(true));
+        happen(world, new BranchEvent.OutcomeNotLearned(false));
         if (protocol == Protocol.THREE_PHASE) {
-            happen(world, new BranchEvent.PatienceEnded());
+            happen(world, new BranchEvent.PreCommitTimedOut());
             told(world, committed, peer(BranchState.COMMITTED));
             told(world, committed, peer(BranchState.PRE_COMMITTED));
             told(world, aborted, peer(BranchState.ABORTED));

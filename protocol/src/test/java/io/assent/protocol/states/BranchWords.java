@@ -22,8 +22,8 @@ final class BranchWords {
         return switch (branch.condition()) {
             case BranchCondition.Unknown c -> c.work() == null ? "UNKNOWN" : "UNKNOWN, with work";
             case BranchCondition.Working c -> runs(c.work()) ? "WORKING, in a call" : "WORKING";
-            case BranchCondition.Prepared c -> c.doubted() ? "PREPARED, unverified" : "PREPARED";
-            case BranchCondition.PreCommitted c -> c.doubted() ? "PRE_COMMITTED, unverified" : "PRE_COMMITTED";
+            case BranchCondition.Prepared c -> c.unverified() ? "PREPARED, unverified" : "PREPARED";
+            case BranchCondition.PreCommitted c -> c.unverified() ? "PRE_COMMITTED, unverified" : "PRE_COMMITTED";
             case BranchCondition.Committed c -> "COMMITTED";
             case BranchCondition.Aborted c -> "ABORTED";
         };
@@ -40,13 +40,13 @@ final class BranchWords {
             case BranchEvent.VoteRequested e -> "vote requested";
             case BranchEvent.WorkAbandoned e -> "work abandoned";
             case BranchEvent.OutcomeLearned e -> "lookup returns " + e.outcome();
-            case BranchEvent.NoFactLearned e -> "no outcome from coordinators";
+            case BranchEvent.OutcomeNotLearned e -> "no outcome from coordinators";
             case BranchEvent.PeerAnswered e -> "peer reports " + e.state().state();
-            case BranchEvent.PatienceEnded e -> "pre-commit wait expires";
+            case BranchEvent.PreCommitTimedOut e -> "pre-commit wait expires";
             case BranchEvent.FoundPrepared e -> "found prepared";
             case BranchEvent.DeadlinePassed e -> "deadline";
             case BranchEvent.HorizonPassed e -> "horizon";
-            case BranchEvent.UnitEnded e -> e.good() ? "call succeeds" : "call fails";
+            case BranchEvent.UnitEnded e -> e.succeeded() ? "call succeeds" : "call fails";
             case BranchEvent.WorkBegan e -> "work begins";
             case BranchEvent.WorkNotBegun e -> "work does not begin (" + e.obstacle() + ")";
             case BranchEvent.PrepareEnded e -> "prepare ends " + e.result();
@@ -83,12 +83,12 @@ final class BranchWords {
 
     private static String cause(PendingOperation operation) {
         return switch (operation.cause()) {
-            case PendingOperation.Asked c -> "for " + message(c.message());
-            case PendingOperation.WorkAsked c -> "for work";
-            case PendingOperation.VoteAsked c -> "for the vote";
+            case PendingOperation.IncomingMessage c -> "for " + message(c.message());
+            case PendingOperation.WorkRequest c -> "for work";
+            case PendingOperation.VoteRequest c -> "for the vote";
             case PendingOperation.Learned c -> c.committed() ? "for learned COMMITTED" : "for learned ABORTED";
-            case PendingOperation.LeftAlone c -> "after a failed lookup";
-            case PendingOperation.Alone c -> "for a local abort";
+            case PendingOperation.FailedLookup c -> "after a failed lookup";
+            case PendingOperation.LocalAbort c -> "for a local abort";
             case PendingOperation.Expired c -> "at the horizon";
         };
     }

@@ -104,6 +104,6 @@ record BranchWorld(
                 b.members(),
                 b.overdue(),
                 b.belowHorizon(),
-                b.why() == null ? null : WHY);
+                b.explanation() == null ? null : WHY);
     }
 }

@@ -251,7 +251,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     private void underSeal(CoordinatorWorld world, PaxosCommitCoordinator role) {
         Step step = role.underSeal(AcceptorAnswers.OF_SEAL);
         took(CoordinatorWords.underSeal(role, step));
-        boolean tries = !step.next().asked().equals(role.asked());
+        boolean tries = !step.next().pendingRequests().equals(role.pendingRequests());
         if (tries && !world.acceptors().simple() && world.term() > BIRTH_TERM) {
             reach(world.with(step));
         }
@@ -313,7 +313,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     /** Whose begin has a key is told its id when the key is its own; the log would stop at a commit before (Q3). */
     private boolean isTold(CoordinatorWorld world) {
         String key = world.role().origin().key();
-        GroupState.KeyedBegin holder = key == null ? null : world.state().begunUnder(key);
+        GroupState.KeyedBegin holder = key == null ? null : world.state().findByKey(key);
         return key == null || holder != null && holder.transaction().equals(id);
     }
 
@@ -391,7 +391,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         List<LogRecord> learned =
                 protocol == Protocol.PAXOS_COMMIT ? learned(world).toList() : List.of();
         return seen.computeIfAbsent(new Later(world.log(), world.term(), learned), this::standings).stream()
-                .map(CoordinatorEvent.Looked::new);
+                .map(CoordinatorEvent.StatusRead::new);
     }
 
     private Set<TransactionStatus> standings(Later later) {

@@ -63,7 +63,7 @@ final class CoordinatorWords {
 
     /** How far it is with a ballot, by what it asks. */
     private static String attempt(PaxosCommitCoordinator role) {
-        return role.asked().stream()
+        return role.pendingRequests().stream()
                 .map(asked -> switch (((AcceptorCall) asked).request()) {
                     case AcceptorRequest.TakeRounds r -> "reserving a round";
                     case AcceptorRequest.Phase1a r -> "collecting promises";
@@ -81,9 +81,9 @@ final class CoordinatorWords {
             case CoordinatorEvent.Resolved e -> "operator reports " + e.outcome();
             case CoordinatorEvent.TimerFired e -> timer(before);
             case CoordinatorEvent.Replied e -> reply(before, e.sent(), e.reply());
-            case CoordinatorEvent.Applied e -> "log returns " + fact(e.fact());
-            case CoordinatorEvent.Consulted e -> answer((AcceptorCall) e.asked(), (AcceptorReply) e.answer());
-            case CoordinatorEvent.Looked e -> "state shows " + standing(e.standing());
+            case CoordinatorEvent.Applied e -> "log returns " + fact(e.appliedResult());
+            case CoordinatorEvent.ReplicaReplied e -> answer((AcceptorCall) e.request(), (AcceptorReply) e.answer());
+            case CoordinatorEvent.StatusRead e -> "state shows " + standing(e.status());
         };
     }
 
@@ -101,8 +101,8 @@ final class CoordinatorWords {
             case CoordinatorEvent.AbortRequested e -> "";
             case CoordinatorEvent.Resolved e -> "";
             case CoordinatorEvent.Replied e -> "";
-            case CoordinatorEvent.Consulted e -> "";
-            case CoordinatorEvent.Looked e -> "";
+            case CoordinatorEvent.ReplicaReplied e -> "";
+            case CoordinatorEvent.StatusRead e -> "";
         };
     }
 

@@ -116,7 +116,7 @@ record CoordinatorWorld(
         return switch (next.phase()) {
             case ACTIVE -> acceptors;
             case PREPARING -> acceptors.frozen(next.members());
-            case DECIDING -> next.asked().isEmpty() ? AcceptorGroup.NOT_ASKED : acceptors;
+            case DECIDING -> next.pendingRequests().isEmpty() ? AcceptorGroup.NOT_ASKED : acceptors;
             default ->
                 role.phase() == Phase.ACTIVE || acceptors.acceptors().isEmpty() && !acceptors.forgotten()
                         ? AcceptorGroup.NOT_ASKED
@@ -147,7 +147,8 @@ record CoordinatorWorld(
     private static CoordinatorRole plain(CoordinatorRole role) {
         return switch (role) {
             case ThreePhaseCoordinator r ->
-                new ThreePhaseCoordinator(plain(r.decision()), sorted(r.preCommitted().stream()), r.patienceEnded());
+                new ThreePhaseCoordinator(
+                        plain(r.decision()), sorted(r.preCommitted().stream()), r.preCommitTimedOut());
             case PaxosCommitCoordinator r -> plain(r);
             default -> plain((TwoPhaseCoordinator) role);
         };
@@ -195,7 +196,7 @@ record CoordinatorWorld(
                 r.enlistmentsLost(),
                 r.inquiring(),
                 r.settled(),
-                r.fact(),
+                r.appliedResult(),
                 plain(r.reason()),
                 r.decidedAt(),
                 plain(r.progress()));

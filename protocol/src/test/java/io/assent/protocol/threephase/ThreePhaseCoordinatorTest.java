@@ -86,15 +86,18 @@ class ThreePhaseCoordinatorTest {
     }
 
     private ThreePhaseCoordinatorTest replies(String type, String participant, Reply reply) {
-        Message sent = role.owed().stream()
+        Message sent = role.pendingMessages().stream()
                 .filter(message -> name(message).equals(type + " " + participant))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError(type + " is not owed to " + participant + ": " + owed()));
+                .orElseThrow(
+                        () -> new AssertionError(type + " is not owed to " + participant + ": " + pendingMessages()));
         return on(new CoordinatorEvent.Replied(sent, reply));
     }
 
-    private List<String> owed() {
-        return role.owed().stream().map(ThreePhaseCoordinatorTest::name).toList();
+    private List<String> pendingMessages() {
+        return role.pendingMessages().stream()
+                .map(ThreePhaseCoordinatorTest::name)
+                .toList();
     }
 
     private List<String> sent() {
@@ -131,7 +134,7 @@ class ThreePhaseCoordinatorTest {
     void preCommitLeavesOnlyWhenTheDecisionIsApplied_L6() {
         deciding();
         assertThat(last.append()).singleElement().isInstanceOf(LogRecord.Decided.class);
-        assertThat(owed()).isEmpty();
+        assertThat(pendingMessages()).isEmpty();
         on(new CoordinatorEvent.Applied(last.append().get(0), Known.COMMITTED, null));
         assertThat(sent()).containsExactly("PRE_COMMIT a", "PRE_COMMIT b");
         assertThat(role.phase()).isEqualTo(Phase.PRE_COMMITTING);
@@ -142,7 +145,7 @@ class ThreePhaseCoordinatorTest {
     void commitFollowsWhenAllHavePreCommitted_V() {
         preCommitting().acknowledges("PRE_COMMIT", "a");
         assertThat(sent()).isEmpty();
-        assertThat(owed()).containsExactly("PRE_COMMIT b");
+        assertThat(pendingMessages()).containsExactly("PRE_COMMIT b");
         assertThat(role.hasPreCommitted("a")).isTrue();
         acknowledges("PRE_COMMIT", "b");
         assertThat(sent()).containsExactly("COMMIT a", "COMMIT b");
@@ -155,7 +158,7 @@ class ThreePhaseCoordinatorTest {
         assertThat(role.timer()).isEqualTo(Timer.PRE_COMMIT_NOTICE);
         on(new CoordinatorEvent.TimerFired());
         assertThat(sent()).containsExactly("COMMIT a");
-        assertThat(owed()).containsExactly("COMMIT a", "PRE_COMMIT b");
+        assertThat(pendingMessages()).containsExactly("COMMIT a", "PRE_COMMIT b");
         assertThat(role.phase()).isEqualTo(Phase.COMMITTING);
         acknowledges("COMMIT", "a").acknowledges("PRE_COMMIT", "b");
         assertThat(sent()).containsExactly("COMMIT b");
@@ -222,7 +225,7 @@ class ThreePhaseCoordinatorTest {
             assertThat(sent()).containsExactly("COMMIT a");
             acknowledges("COMMIT", "a");
             assertThat(role.outcome()).isEqualTo(Outcome.COMMITTED);
-            assertThat(owed()).isEmpty();
+            assertThat(pendingMessages()).isEmpty();
         }
         role = begin();
         preCommitting()
@@ -244,7 +247,7 @@ class ThreePhaseCoordinatorTest {
         LogRecord.OfTransaction enrolled = origin(TERM).enrolled(List.of(A, B));
         preCommitting().on(new CoordinatorEvent.Applied(enrolled, new ApplyResult.OwnedBy(TERM + 1), null));
         assertThat(role.phase()).isEqualTo(Phase.DEPOSED);
-        assertThat(owed()).isEmpty();
+        assertThat(pendingMessages()).isEmpty();
     }
 
     @Test
@@ -253,10 +256,10 @@ class ThreePhaseCoordinatorTest {
                 List.of(new TransactionStatus.Finished(Outcome.COMMITTED, List.of()), new TransactionStatus.Expired());
         for (TransactionStatus end : ends) {
             role = begin();
-            preCommitting().on(new CoordinatorEvent.Looked(end));
+            preCommitting().on(new CoordinatorEvent.StatusRead(end));
             assertThat(role.outcome()).isEqualTo(Outcome.COMMITTED);
             assertThat(role.settled()).isTrue();
-            assertThat(owed()).isEmpty();
+            assertThat(pendingMessages()).isEmpty();
         }
     }
 

@@ -72,7 +72,7 @@ class AbortTableTest {
         CommitMember without = new CommitMember("c", null, null, null, false, null, null, null);
         CommitMember elsewhere = CommitMember.of(Member.of("a", "http://elsewhere"));
         CommitMember twice = CommitMember.of(B);
-        assertThat(CommitMember.united(List.of(A), List.of(without, elsewhere, twice, twice)))
+        assertThat(CommitMember.membersToNotify(List.of(A), List.of(without, elsewhere, twice, twice)))
                 .containsExactly(A, B);
     }
 

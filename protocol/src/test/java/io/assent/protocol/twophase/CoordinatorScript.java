@@ -69,7 +69,7 @@ final class CoordinatorScript {
         return begun(origin(BIRTH_TERM, intent, null));
     }
 
-    static CoordinatorScript begunUnder(String key) {
+    static CoordinatorScript findByKey(String key) {
         return begun(origin(BIRTH_TERM, IntentLog.OFF, key));
     }
 
@@ -258,7 +258,7 @@ final class CoordinatorScript {
 
     /** The leader looks at its applied state. */
     CoordinatorScript looks() {
-        return on(new CoordinatorEvent.Looked(log.read(T)));
+        return on(new CoordinatorEvent.StatusRead(log.read(T)));
     }
 
     // What is seen
@@ -301,7 +301,9 @@ final class CoordinatorScript {
 
     /** What would be sent again now. */
     CoordinatorScript owes(String... messages) {
-        assertThat(role().owed().stream().map(CoordinatorScript::describe).toList())
+        assertThat(role().pendingMessages().stream()
+                        .map(CoordinatorScript::describe)
+                        .toList())
                 .containsExactly(messages);
         return this;
     }

@@ -64,7 +64,7 @@ class HeuristicTest {
                 .does("log ACKED a,b")
                 .logApplies()
                 .mayLeave(true);
-        assertThat(script.log().open(T).owing()).isEmpty();
+        assertThat(script.log().open(T).unacknowledgedMembers()).isEmpty();
         assertThat(script.log().open(T).heuristics())
                 .containsExactly(new HeuristicOutcome("a", HeuristicKind.HAZARD, false));
     }

@@ -6,7 +6,7 @@ import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.DEADLINE;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
-import static io.assent.protocol.twophase.CoordinatorScript.begunUnder;
+import static io.assent.protocol.twophase.CoordinatorScript.findByKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
@@ -157,7 +157,7 @@ class IntentModeTest {
 
     @Test
     void keyed_aFreeKeyLeavesItActive() {
-        begunUnder("key")
+        findByKey("key")
                 .does("log ENROLL")
                 .logApplies()
                 .does()
@@ -168,7 +168,7 @@ class IntentModeTest {
 
     @Test
     void keyed_aTakenKeyDropsItWithoutAWord() {
-        begunUnder("key")
+        findByKey("key")
                 .logAnswers(new ApplyResult.KeyOf(Births.born(4, 9), true))
                 .does()
                 .is(Phase.DROPPED)
@@ -179,7 +179,7 @@ class IntentModeTest {
 
     @Test
     void keyed_aSlotElsewhereDropsItWithoutAWord() {
-        begunUnder("key")
+        findByKey("key")
                 .logAnswers(Known.SLOT_ELSEWHERE)
                 .does()
                 .is(Phase.DROPPED)
@@ -189,7 +189,7 @@ class IntentModeTest {
 
     @Test
     void keyed_aRecordThatCameTooLateIsAborted() {
-        begunUnder("key")
+        findByKey("key")
                 .logAppliesInTerm(BIRTH_TERM + 1)
                 .does()
                 .is(Phase.ABORTED)
@@ -207,7 +207,7 @@ class IntentModeTest {
 
     @Test
     void keyed_afterATakenKeyNothingIsAcceptedAnyMore() {
-        begunUnder("key")
+        findByKey("key")
                 .logAnswers(new ApplyResult.KeyOf(Births.born(4, 9), true))
                 .enlist(A)
                 .refuses(RequestRefusal.NOT_ACTIVE);

@@ -5,8 +5,8 @@ import static io.assent.protocol.twophase.CoordinatorScript.B;
 import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
-import static io.assent.protocol.twophase.CoordinatorScript.begunUnder;
 import static io.assent.protocol.twophase.CoordinatorScript.committing;
+import static io.assent.protocol.twophase.CoordinatorScript.findByKey;
 import static io.assent.protocol.twophase.CoordinatorScript.named;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
 
@@ -47,7 +47,7 @@ class LateAnswersTest {
         ABORT_DISPATCHED;
 
         CoordinatorScript script() {
-            CoordinatorScript script = begunUnder(KEY);
+            CoordinatorScript script = findByKey(KEY);
             return switch (this) {
                 case ACTIVE -> script.enlist(A);
                 case PREPARING -> script.enlist(A).enlist(B).commit();
@@ -109,7 +109,7 @@ class LateAnswersTest {
 
     @Test
     void aDecisionOfReadersThatTheLogHasAbortedIsOver() {
-        begunUnder(KEY)
+        findByKey(KEY)
                 .enlist(A.withVote(Vote.READ_ONLY))
                 .commit()
                 .does("log DECIDE")
@@ -121,7 +121,7 @@ class LateAnswersTest {
     }
 
     private static CoordinatorScript abortedBeforeEnrolled() {
-        return begunUnder(KEY)
+        return findByKey(KEY)
                 .enlist(A)
                 .abort()
                 .does("log ABORTED")
@@ -195,7 +195,7 @@ class LateAnswersTest {
     // One phase
 
     private static CoordinatorScript delegatedBeforeEnrolled() {
-        return begunUnder(KEY)
+        return findByKey(KEY)
                 .enlist(SOLE)
                 .commit()
                 .does("log ONE_PHASE")

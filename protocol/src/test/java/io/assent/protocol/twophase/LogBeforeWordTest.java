@@ -165,7 +165,7 @@ class LogBeforeWordTest {
         }
 
         private void note(CoordinatorEvent event) {
-            if (event instanceof CoordinatorEvent.Applied applied && applied.fact() instanceof Known known) {
+            if (event instanceof CoordinatorEvent.Applied applied && applied.appliedResult() instanceof Known known) {
                 switch (known) {
                     case COMMITTED, ABORTED, ONE_PHASE, DEAD -> outcome = known;
                     case APPLIED, EXPIRED, SLOT_ELSEWHERE -> {}
@@ -192,7 +192,7 @@ class LogBeforeWordTest {
                 check(message, when);
                 sent.add(message);
             }
-            role.owed().forEach(message -> check(message, when + ", owed"));
+            role.pendingMessages().forEach(message -> check(message, when + ", owed"));
             checkOutcome(when);
             seen.add(role.phase().name());
         }

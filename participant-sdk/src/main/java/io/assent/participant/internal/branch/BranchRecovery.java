@@ -191,14 +191,14 @@ public final class BranchRecovery implements SmartLifecycle {
             response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
         } catch (CoordinatorUnavailableException e) {
             LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
-            due.forEach(branch -> dispatch(branch, new BranchEvent.NoFactLearned(false)));
+            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(false)));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
                     "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
                     due.size(),
                     e.getMessage());
-            due.forEach(branch -> dispatch(branch, new BranchEvent.NoFactLearned(true)));
+            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(true)));
             return;
         } catch (RuntimeException e) {
             LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
@@ -220,7 +220,7 @@ public final class BranchRecovery implements SmartLifecycle {
                 item.transaction(),
                 item.outcome());
         BranchEvent event = outcome.get() == LookupOutcome.PENDING
-                ? new BranchEvent.NoFactLearned(true)
+                ? new BranchEvent.OutcomeNotLearned(true)
                 : new BranchEvent.OutcomeLearned(outcome.get());
         branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> dispatch(branch, event));
     }

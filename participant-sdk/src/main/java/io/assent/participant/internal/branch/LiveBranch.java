@@ -271,7 +271,7 @@ final class LiveBranch {
                 pendingReply.complete(replyIn(response));
                 pendingReply = null;
             }
-            return state.why() == null;
+            return state.explanation() == null;
         });
     }
 
@@ -347,8 +347,8 @@ final class LiveBranch {
         boolean preCommitTimedOut = until != null
                 && until.isOver()
                 && now.condition() instanceof BranchCondition.PreCommitted known
-                && !known.patienceEnded();
-        return preCommitTimedOut ? Optional.of(new BranchEvent.PatienceEnded()) : Optional.empty();
+                && !known.preCommitTimedOut();
+        return preCommitTimedOut ? Optional.of(new BranchEvent.PreCommitTimedOut()) : Optional.empty();
     }
 
     /** Returns the flag that is set while recovery has a task for this branch. */

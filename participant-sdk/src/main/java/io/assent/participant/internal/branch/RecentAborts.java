@@ -44,7 +44,7 @@ final class RecentAborts {
      * @param response the reply to the requester, or null
      */
     void record(ParticipantBranch branch, @Nullable BranchAction response) {
-        String reason = branch.why();
+        String reason = branch.explanation();
         String replyReason = reasonInReply(response, reason == null ? "the state of the branch is uncertain" : reason);
         if (reason == null && replyReason == null) {
             return;
