@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * Writes a data set. Makes a coordinator and a bank of a given version persist every kind of data, and kills both while
@@ -72,6 +73,8 @@ final class StoredDataWriter {
             Polling.pause(Duration.ofSeconds(3));
             storeUnfinishedTransactions(initiators);
             cluster.bank().kill();
+            // The working database is rebuilt at every start, and lies beside a large native library.
+            FileSystemUtils.deleteRecursively(directory.resolve("coordinator/store"));
             new StoredData(transactions, inHistory(), outcomesAfterRestore()).pack(directory, file);
         } finally {
             initiators.shutdownNow();
