@@ -36,9 +36,9 @@ final class RatisLogFilter extends TurboFilter {
             // The leader then finds the follower's last entry, or learns of the next term.
             "received (INCONSISTENCY|NOT_LEADER) reply"));
 
-    /** The exceptions that show only that one end of a connection is not running. */
-    private static final Pattern NOT_RUNNING =
-            Pattern.compile("StatusRuntimeException: (UNAVAILABLE|CANCELLED)|ServerNotReadyException");
+    /** The exceptions that show only that one end of a connection is not running, or has not opened a group yet. */
+    private static final Pattern NOT_RUNNING = Pattern.compile(
+            "StatusRuntimeException: (UNAVAILABLE|CANCELLED)|ServerNotReadyException|group-\\w+ not found");
 
     private static final Pattern TLS_FAILURE = Pattern.compile("SSL\\w*Exception|CertificateException");
 

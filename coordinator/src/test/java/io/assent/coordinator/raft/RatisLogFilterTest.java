@@ -1,5 +1,6 @@
 package io.assent.coordinator.raft;
 
+import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -51,6 +52,7 @@ class RatisLogFilterTest {
         ratis.warn("{} is interrupted: {}", "n1->n2-GrpcLogAppender", "java.lang.InterruptedException");
         ratis.error("{}: Failed appendEntries* {}", "n2", "request", new ServerNotReadyException("CLOSING"));
         ratis.warn("Failed request", new CompletionException(new ServerNotReadyException("STARTING")));
+        ratis.warn("Failed appendEntries", new GroupMismatchException("n3: group-000000000001 not found."));
 
         assertThat(logged.list).isEmpty();
     }
