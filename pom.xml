@@ -505,7 +505,7 @@
                 <groups>system</groups>
                 <!-- A class may have tests in both tiers. Its second report must not replace the first. -->
                 <surefire.reportNameSuffix>system</surefire.reportNameSuffix>
-                <excludedGroups/>
+                <excludedGroups>full</excludedGroups>
                 <test.forks>2</test.forks>
                 <maven.source.skip>true</maven.source.skip>
                 <checkstyle.skip>true</checkstyle.skip>
