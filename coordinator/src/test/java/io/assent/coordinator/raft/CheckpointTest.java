@@ -41,9 +41,7 @@ class CheckpointTest {
             "segment.size", "16KB",
             "segment.preallocated", "4KB",
             "snapshot.threshold", "20",
-            "store.buffer-size", "16KB",
-            "election.timeout-min", "300ms",
-            "election.timeout-max", "600ms");
+            "store.buffer-size", "16KB");
 
     @TempDir
     private Path directory;

@@ -206,10 +206,13 @@ final class LogCluster implements AutoCloseable {
                     .atMost(PATIENCE)
                     .until(() -> node.log(group).appliedIndex() >= index);
         }
-        byte[] first = bytes(running().getFirst(), group);
-        for (Node node : running()) {
-            assertThat(bytes(node, group)).isEqualTo(first);
-        }
+        // An election advances the term of each replica at a different moment.
+        await().pollDelay(Duration.ZERO).atMost(PATIENCE).untilAsserted(() -> {
+            byte[] first = bytes(running().getFirst(), group);
+            for (Node node : running()) {
+                assertThat(bytes(node, group)).isEqualTo(first);
+            }
+        });
     }
 
     /** The state of a group that gets no entries now. */
