@@ -48,7 +48,7 @@ final class ActivityController {
     @GetMapping(PATH)
     ActivityView getClusterActivity(HttpServletRequest request) {
         long now = System.currentTimeMillis();
-        var responses = otherNodes.ask(IncomingRequest.of(request), NodeActivity.class, NODE_TIMEOUT);
+        var responses = otherNodes.query(IncomingRequest.of(request), NodeActivity.class, NODE_TIMEOUT);
         return merge(responses.after(recorder.snapshot()), responses.missing(), now);
     }
 

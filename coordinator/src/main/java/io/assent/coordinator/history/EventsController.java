@@ -67,7 +67,7 @@ final class EventsController {
         }
         List<NodeTimeline> timelines = local.complete()
                 ? List.of(local)
-                : others.ask(incoming, NodeTimeline.class, NODE_TIMEOUT).after(local);
+                : others.query(incoming, NodeTimeline.class, NODE_TIMEOUT).after(local);
         return ResponseEntity.ok(merge(transaction, timelines));
     }
 

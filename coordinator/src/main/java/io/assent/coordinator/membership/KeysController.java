@@ -32,7 +32,7 @@ final class KeysController {
 
     @GetMapping("/v1/keys")
     KeysView keys(HttpServletRequest request) {
-        var responses = others.ask(IncomingRequest.of(request), KeysView.class, NODE_TIMEOUT);
+        var responses = others.query(IncomingRequest.of(request), KeysView.class, NODE_TIMEOUT);
         List<KeysView.Key> keys = new ArrayList<>();
         keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey(), true));
         responses.answers().values().forEach(view -> keys.addAll(view.keys()));

@@ -45,7 +45,7 @@ final class ClusterController {
         refreshLock.lock();
         try {
             if (cachedView == null || System.nanoTime() - cachedAt >= CACHE_NANOS) {
-                cachedView = new ClusterMerge(others.ask(incoming, ClusterView.class, NODE_TIMEOUT)
+                cachedView = new ClusterMerge(others.query(incoming, ClusterView.class, NODE_TIMEOUT)
                                 .after(localView.snapshot()))
                         .view();
                 cachedAt = System.nanoTime();

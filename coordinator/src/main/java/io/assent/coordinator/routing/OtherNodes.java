@@ -42,7 +42,7 @@ public final class OtherNodes implements DisposableBean {
      * @param answers the responses by node ID
      * @param missing the nodes that gave no usable response, each with the reason
      */
-    public record Told<T>(Map<String, T> answers, List<MissingNodeView> missing) {
+    public record Responses<T>(Map<String, T> answers, List<MissingNodeView> missing) {
         /** Returns this node's own result followed by those of the other nodes. */
         public List<T> after(T own) {
             return Stream.concat(Stream.of(own), answers.values().stream()).toList();
@@ -60,15 +60,15 @@ public final class OtherNodes implements DisposableBean {
      * @param type the type of the response body
      * @param timeout the timeout for each node
      */
-    public <T> Told<T> ask(IncomingRequest request, Class<T> type, Duration timeout) {
+    public <T> Responses<T> query(IncomingRequest request, Class<T> type, Duration timeout) {
         Map<ClusterLayout.Node, CompletableFuture<T>> pending = new LinkedHashMap<>();
         for (ClusterLayout.Node node : layout.nodes()) {
             String url = node.url();
             if (url != null && !node.equals(layout.self()) && !request.forwarded()) {
-                pending.put(node, CompletableFuture.supplyAsync(() -> ask(url, request, type, timeout), executor));
+                pending.put(node, CompletableFuture.supplyAsync(() -> query(url, request, type, timeout), executor));
             }
         }
-        Told<T> results = new Told<>(new LinkedHashMap<>(), new ArrayList<>());
+        Responses<T> results = new Responses<>(new LinkedHashMap<>(), new ArrayList<>());
         pending.forEach((node, response) -> {
             try {
                 results.answers().put(node.id(), response.join());
@@ -80,7 +80,7 @@ public final class OtherNodes implements DisposableBean {
         return results;
     }
 
-    private <T> T ask(String url, IncomingRequest request, Class<T> type, Duration timeout) {
+    private <T> T query(String url, IncomingRequest request, Class<T> type, Duration timeout) {
         try {
             ResponseEntity<byte[]> response = forwarder.forward(request, url, timeout);
             if (!response.getStatusCode().isSameCodeAs(HttpStatus.OK)) {

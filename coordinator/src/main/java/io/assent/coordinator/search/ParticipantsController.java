@@ -37,7 +37,7 @@ final class ParticipantsController {
     @GetMapping("/v1/participants")
     ParticipantsView participants(HttpServletRequest request) {
         List<Endpoint> seen = new ArrayList<>(localIndex.list());
-        var responses = others.ask(IncomingRequest.of(request), ParticipantsView.class, NODE_TIMEOUT);
+        var responses = others.query(IncomingRequest.of(request), ParticipantsView.class, NODE_TIMEOUT);
         responses.answers().values().forEach(view -> seen.addAll(view.participants()));
         return new ParticipantsView(merge(seen), responses.missing());
     }

@@ -59,7 +59,7 @@ final class SearchController {
 
     /** Searches the cluster. The result lists unreachable nodes, leaderless groups and incomplete history scans. */
     private TransactionsView searchCluster(SearchCriteria criteria, IncomingRequest request) {
-        var responses = others.ask(request, NodeSearchResult.class, NODE_TIMEOUT);
+        var responses = others.query(request, NodeSearchResult.class, NODE_TIMEOUT);
         List<MissingNodeView> missing = new ArrayList<>(responses.missing());
         Set<String> unreachableNodes =
                 missing.stream().map(MissingNodeView::node).collect(Collectors.toSet());
