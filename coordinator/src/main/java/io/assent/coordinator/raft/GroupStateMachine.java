@@ -1,5 +1,7 @@
 package io.assent.coordinator.raft;
 
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.server.raftlog.RaftLog;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.state.ApplyResult;
@@ -353,8 +355,20 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
     }
 
     @Override
+    public long replicatedIndex() throws IOException {
+        return division().getCommitInfos().stream()
+                .mapToLong(CommitInfoProto::getCommitIndex)
+                .min()
+                .orElse(RaftLog.INVALID_LOG_INDEX);
+    }
+
+    @Override
     public void purgeLog(long index) throws IOException {
-        var unused = getServer().join().getDivision(getGroupId()).getRaftLog().purge(index);
+        var unused = division().getRaftLog().purge(index);
+    }
+
+    private RaftServer.Division division() throws IOException {
+        return getServer().join().getDivision(getGroupId());
     }
 
     @Override

@@ -8,8 +8,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Decides how far the log may be purged behind the latest snapshot.
  *
- * <p>A follower that misses purged entries must fetch a whole snapshot. The log is therefore kept for about as long as
- * that transfer would take, so that a brief restart does not cause one, and until a running transfer has ended.
+ * <p>A follower that misses purged entries must fetch a whole snapshot. Entries that a follower still needs are
+ * therefore kept for about as long as that transfer would take, so that a restart does not cause one, and until a
+ * running transfer has ended. Other entries are purged at once, because Ratis keeps an index of the log in the heap.
  */
 final class LogPurge {
 
@@ -27,18 +28,19 @@ final class LogPurge {
      *
      * @param latest the index of the latest durable snapshot
      * @param bytes the size of that snapshot
+     * @param replicated the index that every member is known to have committed
      * @param inTransfer the index of the oldest snapshot that is being transferred, or {@link Long#MAX_VALUE}
      */
-    long advance(long latest, long bytes, long inTransfer, long nanoTime) {
-        if (candidate == purged && latest > purged) {
+    long advance(long latest, long bytes, long replicated, long inTransfer, long nanoTime) {
+        if (candidate <= purged && latest > purged) {
             long delay = Math.min(bytes * NANOS_PER_BYTE, MAX_DELAY_NANOS);
             candidate = latest;
-            dueAt = nanoTime
-                    + Duration.ofNanos(delay).truncatedTo(ChronoUnit.SECONDS).toNanos();
+            dueAt = nanoTime + Duration.ofNanos(delay).truncatedTo(ChronoUnit.SECONDS).toNanos();
         }
-        // Keep the last entry of a transferred snapshot: the leader needs its term to send the next one.
-        long index = Math.min(candidate, inTransfer - 1);
-        if (index <= purged || nanoTime - dueAt < 0) {
+        long overdue = nanoTime - dueAt >= 0 ? candidate : RaftLog.INVALID_LOG_INDEX;
+        // Keep the last entry that a follower has or is receiving: the leader needs its term to send the next one.
+        long index = Math.min(Math.max(overdue, Math.min(latest, replicated - 1)), inTransfer - 1);
+        if (index <= purged) {
             return RaftLog.INVALID_LOG_INDEX;
         }
         purged = index;

@@ -63,6 +63,9 @@ final class SnapshotWriter implements AutoCloseable {
         /** Returns the index of the last applied entry. */
         long appliedIndex();
 
+        /** Returns the index that every member of the group is known to have committed. */
+        long replicatedIndex() throws IOException;
+
         /** Purges the log up to an entry that a durable snapshot includes. */
         void purgeLog(long index) throws IOException;
 
@@ -229,7 +232,7 @@ final class SnapshotWriter implements AutoCloseable {
             snapshots.deleteAbandonedTransfers(Instant.now());
             Snapshot latest = snapshots.getLatestSnapshot();
             if (latest != null) {
-                long index = purge.advance(latest.getIndex(), latest.size(), snapshots.oldestInTransfer(now), now);
+                long index = purge.advance(latest.getIndex(), latest.size(), source.replicatedIndex(), snapshots.oldestInTransfer(now), now);
                 if (index != RaftLog.INVALID_LOG_INDEX) {
                     source.purgeLog(index);
                 }
