@@ -37,6 +37,7 @@ final class LargeStore implements AutoCloseable {
     private static final double MB = 1e6;
 
     private final Settings settings;
+    private final Pinning pinning;
     private final Path directory;
     private final Control control = new Control();
     private final HttpCalls http = new HttpCalls(512);
@@ -51,6 +52,7 @@ final class LargeStore implements AutoCloseable {
 
     LargeStore(Settings settings, Pinning pinning, Path directory) throws IOException {
         this.settings = settings;
+        this.pinning = pinning;
         this.directory = directory;
         cluster = RetentionStage.start(settings, pinning, directory, CheckpointLatency.LOGGING);
         node = cluster.nodes().getFirst();
@@ -70,7 +72,9 @@ final class LargeStore implements AutoCloseable {
         report.progress("filling the store with " + settings.keys() + " keys");
         node.kill();
         StoreFiller filler = new StoreFiller(directory.resolve(node.id()));
+        pinning.move(ProcessHandle.current().pid(), pinning.all());
         filler.fill(settings.keys(), directory.resolve("filler"));
+        pinning.moveGenerator();
         report.progress("a full store");
         Figures full = restartAndLoad(settings.window().multipliedBy(10));
 
