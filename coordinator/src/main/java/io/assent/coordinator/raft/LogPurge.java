@@ -35,7 +35,8 @@ final class LogPurge {
         if (candidate <= purged && latest > purged) {
             long delay = Math.min(bytes * NANOS_PER_BYTE, MAX_DELAY_NANOS);
             candidate = latest;
-            dueAt = nanoTime + Duration.ofNanos(delay).truncatedTo(ChronoUnit.SECONDS).toNanos();
+            dueAt = nanoTime
+                    + Duration.ofNanos(delay).truncatedTo(ChronoUnit.SECONDS).toNanos();
         }
         long overdue = nanoTime - dueAt >= 0 ? candidate : RaftLog.INVALID_LOG_INDEX;
         // Keep the last entry that a follower has or is receiving: the leader needs its term to send the next one.

@@ -232,7 +232,12 @@ final class SnapshotWriter implements AutoCloseable {
             snapshots.deleteAbandonedTransfers(Instant.now());
             Snapshot latest = snapshots.getLatestSnapshot();
             if (latest != null) {
-                long index = purge.advance(latest.getIndex(), latest.size(), source.replicatedIndex(), snapshots.oldestInTransfer(now), now);
+                long index = purge.advance(
+                        latest.getIndex(),
+                        latest.size(),
+                        source.replicatedIndex(),
+                        snapshots.oldestInTransfer(now),
+                        now);
                 if (index != RaftLog.INVALID_LOG_INDEX) {
                     source.purgeLog(index);
                 }

@@ -17,16 +17,21 @@ class LogPurgeTest {
     @Test
     void theLogBehindASmallSnapshotIsPurgedAtOnceAndOnlyOnce() {
         assertThat(purge.advance(100, 1_000_000, FOLLOWER_DOWN, NO_TRANSFER, 0)).isEqualTo(100);
-        assertThat(purge.advance(100, 1_000_000, FOLLOWER_DOWN, NO_TRANSFER, SECOND)).isEqualTo(NONE);
+        assertThat(purge.advance(100, 1_000_000, FOLLOWER_DOWN, NO_TRANSFER, SECOND))
+                .isEqualTo(NONE);
     }
 
     @Test
     void theLogBehindALargeSnapshotIsKeptForTheDurationOfATransfer() {
         assertThat(purge.advance(100, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 0)).isEqualTo(NONE);
-        assertThat(purge.advance(200, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 99 * SECOND)).isEqualTo(NONE);
-        assertThat(purge.advance(300, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 100 * SECOND)).isEqualTo(100);
-        assertThat(purge.advance(300, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 101 * SECOND)).isEqualTo(NONE);
-        assertThat(purge.advance(400, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 201 * SECOND)).isEqualTo(300);
+        assertThat(purge.advance(200, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 99 * SECOND))
+                .isEqualTo(NONE);
+        assertThat(purge.advance(300, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 100 * SECOND))
+                .isEqualTo(100);
+        assertThat(purge.advance(300, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 101 * SECOND))
+                .isEqualTo(NONE);
+        assertThat(purge.advance(400, FOUR_GB, FOLLOWER_DOWN, NO_TRANSFER, 201 * SECOND))
+                .isEqualTo(300);
     }
 
     @Test

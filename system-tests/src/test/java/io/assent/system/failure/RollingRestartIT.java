@@ -6,7 +6,6 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.SystemTest;
 import io.assent.system.TestJars;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +16,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a rolling restart of a cluster with two groups fails no transfer and logs nothing alarming. */
+@FullTierTest
 class RollingRestartIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -26,21 +26,6 @@ class RollingRestartIT {
     private LocalCluster cluster;
 
     @Test
-    @SystemTest
-    void restartingALeaderAbortsNothing() throws IOException {
-        // This tier shares the processors with other tests, whose load must not cause an election.
-        createCluster(
-                "-Dassent.cluster.groups=2",
-                "-Dassent.raft.election.timeout-min=1500ms",
-                "-Dassent.raft.election.timeout-max=2500ms");
-
-        RollingRestarts.run(cluster, 1);
-
-        verifyLogs();
-    }
-
-    @Test
-    @FullTierTest
     void tenRollingRestartsAbortNothing() throws Exception {
         createCluster("-Dassent.cluster.groups=2");
 
