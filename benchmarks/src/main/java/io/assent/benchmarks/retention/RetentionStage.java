@@ -1,5 +1,6 @@
 package io.assent.benchmarks.retention;
 
+import java.util.Arrays;
 import io.assent.benchmarks.load.BulkTransactions;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.OpenLoop;
@@ -29,7 +30,7 @@ public final class RetentionStage {
 
     private static final int BATCH = 100;
     private static final int BATCHES_PER_SECOND = 50;
-    private static final int PERIODS = 6;
+    private static final int PERIODS = 12;
     private static final int SAMPLES_PER_PERIOD = 30;
 
     private final Settings settings;
@@ -62,7 +63,7 @@ public final class RetentionStage {
     }
 
     private void measureExpiry(Path expiry, Report report) throws IOException {
-        Duration retention = settings.window().multipliedBy(3);
+        Duration retention = settings.window().multipliedBy(3).dividedBy(2);
         report.progress("steady load with a retention of " + retention.toSeconds() + " s");
         try (CoordinatorCluster cluster = start(settings, pinning, expiry, "--assent.log.retention=" + retention);
                 HttpCalls http = new HttpCalls(64)) {
@@ -78,12 +79,13 @@ public final class RetentionStage {
                 means[period] = sizes.getAverage();
                 table.row(period + " to " + (period + 1), sizes.getAverage(), sizes.getMax());
             }
-            // Without expiry, the last two periods would need two thirds more space than the two before them.
+            // The first third includes the growth until expiry and compaction have begun.
             report.target(
                     "retention",
-                    "disk use in the last two periods, over the two before",
+                    "disk use in the last third of the run, over the second third",
                     Limit.atMost(1.1, " x"),
-                    (means[4] + means[5]) / (means[2] + means[3]));
+                    Arrays.stream(means, 2 * PERIODS / 3, PERIODS).sum()
+                            / Arrays.stream(means, PERIODS / 3, 2 * PERIODS / 3).sum());
             report.section(
                     "Disk use under steady load",
                     "The store, snapshots and log of one coordinator with a retention of " + retention.toSeconds()
