@@ -6,7 +6,6 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import jakarta.annotation.PostConstruct;
-import jakarta.annotation.PreDestroy;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -32,6 +31,7 @@ final class RatisLogFilter extends TurboFilter {
             "Follower failed \\(request=null",
             "Timed out (HEARTBEAT )?appendEntries",
             "GrpcLogAppender is interrupted",
+            "Failed to resetClient",
             "Timed out gracefully shutting down connection",
             // The leader then finds the follower's last entry, or learns of the next term.
             "received (INCONSISTENCY|NOT_LEADER) reply"));
@@ -42,18 +42,13 @@ final class RatisLogFilter extends TurboFilter {
 
     private static final Pattern TLS_FAILURE = Pattern.compile("SSL\\w*Exception|CertificateException");
 
+    /** Installs the filter for the life of the process, because Ratis still logs after the context has closed. */
     @PostConstruct
     void install() {
-        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers) {
+        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers
+                && loggers.getTurboFilterList().stream().noneMatch(RatisLogFilter.class::isInstance)) {
             start();
             loggers.addTurboFilter(this);
-        }
-    }
-
-    @PreDestroy
-    void uninstall() {
-        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers) {
-            loggers.getTurboFilterList().remove(this);
         }
     }
 
