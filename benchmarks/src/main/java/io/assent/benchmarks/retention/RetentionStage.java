@@ -1,6 +1,5 @@
 package io.assent.benchmarks.retention;
 
-import java.util.Arrays;
 import io.assent.benchmarks.load.BulkTransactions;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.OpenLoop;
@@ -20,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
