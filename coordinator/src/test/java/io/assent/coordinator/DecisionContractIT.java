@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.ProblemType;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -15,6 +17,15 @@ class DecisionContractIT extends SingleNodeFixture {
 
     DecisionContractIT(@LocalServerPort int port) {
         super(port);
+    }
+
+    /** The acceptor opens shortly after the node is ready, and Paxos Commit is unavailable until then. */
+    @BeforeEach
+    void awaitAcceptor() {
+        await().pollDelay(Duration.ZERO).atMost(PATIENCE).untilAsserted(() -> {
+            String id = begin(Protocol.PAXOS_COMMIT);
+            api.post(path(id, "abort"), "").expect(200);
+        });
     }
 
     @ParameterizedTest
