@@ -30,7 +30,7 @@ public final class RetentionStage {
 
     private static final int BATCH = 100;
     private static final int BATCHES_PER_SECOND = 50;
-    private static final int PERIODS = 12;
+    private static final int PERIODS = 30;
     private static final int SAMPLES_PER_PERIOD = 30;
 
     private final Settings settings;
@@ -72,12 +72,16 @@ public final class RetentionStage {
             Duration time = retention.multipliedBy(PERIODS);
             CompletableFuture<OpenLoop.Result> load = CompletableFuture.supplyAsync(
                     () -> new OpenLoop(batches, BATCHES_PER_SECOND, 8).run(Duration.ZERO, time, time, Probe.NONE));
-            Table table = new Table("retention periods", "mean MB", "maximum MB");
+            Table table = new Table("retention periods", "mean MB", "maximum MB", "mean MB of the log");
             double[] means = new double[PERIODS];
             for (int period = 0; period < PERIODS; period++) {
-                DoubleSummaryStatistics sizes = sample(expiry.resolve(node.id()), retention);
-                means[period] = sizes.getAverage();
-                table.row(period + " to " + (period + 1), sizes.getAverage(), sizes.getMax());
+                Sizes sizes = sample(expiry.resolve(node.id()), retention);
+                means[period] = sizes.total().getAverage();
+                table.row(
+                        period + " to " + (period + 1),
+                        means[period],
+                        sizes.total().getMax(),
+                        sizes.log().getAverage());
             }
             // The first third includes the growth until expiry and compaction have begun.
             report.target(
@@ -95,11 +99,19 @@ public final class RetentionStage {
         }
     }
 
-    private static DoubleSummaryStatistics sample(Path data, Duration time) throws IOException {
-        DoubleSummaryStatistics sizes = new DoubleSummaryStatistics();
+    /** The sizes in megabytes of all of a node's files, and of its log segments alone. */
+    private record Sizes(DoubleSummaryStatistics total, DoubleSummaryStatistics log) {}
+
+    private static Sizes sample(Path data, Duration time) throws IOException {
+        Sizes sizes = new Sizes(new DoubleSummaryStatistics(), new DoubleSummaryStatistics());
+        Path[] logs;
+        try (Stream<Path> groups = Files.list(data.resolve("raft"))) {
+            logs = groups.map(group -> group.resolve("current")).toArray(Path[]::new);
+        }
         long begin = System.nanoTime();
         for (int i = 1; i <= SAMPLES_PER_PERIOD; i++) {
-            sizes.accept(DiskUse.megabytes(data.resolve("raft"), data.resolve("store")));
+            sizes.total().accept(DiskUse.megabytes(data.resolve("raft"), data.resolve("store")));
+            sizes.log().accept(DiskUse.megabytes(logs));
             Polling.pause(time.multipliedBy(i).dividedBy(SAMPLES_PER_PERIOD).minusNanos(System.nanoTime() - begin));
         }
         return sizes;
