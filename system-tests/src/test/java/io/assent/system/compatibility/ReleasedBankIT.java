@@ -40,6 +40,10 @@ class ReleasedBankIT {
 
     private static final String WRITE = "assent.released.write";
 
+    /** On H2, a released SDK can miss its own commit of a recovered branch unless the application sets this. */
+    private static final String NO_RESULT_REUSE =
+            "--spring.datasource.hikari.connection-init-sql=SET OPTIMIZE_REUSE_RESULTS 0";
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -58,7 +62,7 @@ class ReleasedBankIT {
     void aReleasedBankWorksWithThisBuildAndEveryReleasedNameExists(Release release) throws IOException {
         List<String> asReleased = release.bank().program();
         Server coordinator = servers.startCoordinator(TestJars.coordinator().program(), ReleasedNames.OPTION);
-        Server released = servers.startBank("released", asReleased, coordinator);
+        Server released = servers.startBank("released", asReleased, coordinator, NO_RESULT_REUSE);
         Server upgraded = servers.startBank("upgraded", release.bankOnCurrentSdk(), coordinator);
         Server current = servers.startBank("current", TestJars.bank().program(), coordinator, ReleasedNames.OPTION);
         List<Server> banks = List.of(released, upgraded, current);

@@ -22,6 +22,9 @@ interface BuiltInDialect {
         return false;
     }
 
+    /** Prepares a connection for completing a branch that another connection has prepared. */
+    default void beforeRecovery(Connection connection) throws SQLException {}
+
     /** Resets the driver's state once no branch is associated with the connection. */
     default void afterBranch(Connection connection) {}
 }

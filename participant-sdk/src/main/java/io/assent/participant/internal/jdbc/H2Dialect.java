@@ -175,6 +175,15 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                 && Arrays.equals(one.getBranchQualifier(), other.getBranchQualifier());
     }
 
+    /**
+     * Disables the reuse of query results until the database is closed. The commit of a recovered branch does not mark
+     * its tables as modified, so a connection that repeats a query would not see the branch's changes.
+     */
+    @Override
+    public void beforeRecovery(Connection connection) throws SQLException {
+        Sql.execute(connection, "SET OPTIMIZE_REUSE_RESULTS 0");
+    }
+
     /** Lists the branch first, because on a new connection H2 ignores the rollback of a branch not listed there. */
     @Override
     public void rollBackPrepared(XAResource resource, Xid branch) throws XAException {

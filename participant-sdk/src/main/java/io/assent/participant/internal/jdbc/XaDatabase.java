@@ -182,10 +182,11 @@ final class XaDatabase implements BranchResource {
         try {
             XaLease spare = pool.borrowSpare();
             try {
+                BuiltInDialect.of(dialect).beforeRecovery(spare.connection());
                 call.on(spare.session().resource());
                 spare.release();
                 return Completion.DONE;
-            } catch (XAException | RuntimeException e) {
+            } catch (XAException | SQLException | RuntimeException e) {
                 if (e instanceof XAException failure && failure.errorCode == XAException.XAER_NOTA) {
                     spare.release();
                     LOG.debug("No such prepared branch: transaction={}", xid.transaction(), e);

@@ -440,7 +440,12 @@ abstract class BranchContract {
                     .as("its lock is held")
                     .isInstanceOf(SQLException.class);
         }
-        await().atMost(SOON).until(() -> elsewhere(toCommit).commitPrepared());
+        try (Connection reader = DatabaseServer.connect(url)) {
+            assertThat(balance(reader, toCommit)).isNegative();
+            await().atMost(SOON).until(() -> elsewhere(toCommit).commitPrepared());
+            assertThat(balance(reader, toCommit)).as("a repeated query").isNotNegative();
+        }
+        assertThat(facts(toCommit)).isEqualTo(Facts.COMMITTED);
         await().atMost(SOON)
                 .until(() ->
                         remembered.commitPrepared() || remembered.readFacts().facts() == Facts.COMMITTED);
