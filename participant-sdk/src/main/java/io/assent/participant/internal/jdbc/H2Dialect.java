@@ -124,13 +124,10 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == CONCURRENT_UPDATE;
     }
 
+    /** The table {@code SESSIONS} has the same information, but fails if another session commits while it is read. */
     @Override
     public boolean hasUncommittedChanges(Connection connection) throws SQLException {
-        return Sql.number(
-                        connection,
-                        "SELECT CAST(CONTAINS_UNCOMMITTED AS INTEGER) FROM INFORMATION_SCHEMA.SESSIONS"
-                                + " WHERE SESSION_ID = SESSION_ID()")
-                != 0;
+        return Sql.number(connection, "SELECT CAST(TRANSACTION_ID() IS NOT NULL AS INTEGER)") != 0;
     }
 
     /**
