@@ -7,23 +7,25 @@ import io.assent.participant.internal.action.ActionHandlers;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.ActionMetrics;
+import io.assent.participant.internal.action.ActionRunner;
 import io.assent.participant.internal.action.ActionSettings;
+import io.assent.participant.internal.action.ActionStatus;
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.ConfirmationGate;
 import io.assent.participant.internal.action.JournaledActions;
 import io.assent.participant.internal.action.LocalActions;
-import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.branch.ActionUnits;
 import io.assent.participant.internal.branch.Branches;
 import io.assent.participant.internal.branch.CommitGate;
+import io.assent.participant.internal.branch.OrmSupport;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.internal.jdbc.Schema;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
+import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -35,8 +37,8 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Configures actions for an application that has an {@link ActionHandler} bean. Other applications are unaffected. */
 @AutoConfiguration(after = ParticipantAutoConfiguration.class)
@@ -51,10 +53,10 @@ public final class ActionAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean({Actions.class, Branches.class})
-    Actions assentLocalActions(ActionHandlers handlers, ApplicationContext context) {
+    ActionRunner assentLocalActions(ActionHandlers handlers, ApplicationContext context) {
         if (SdkMode.of(context.getEnvironment()) != SdkMode.DISABLED) {
             throw new StartupRefusedException(
-                    "The application has an action handler, but is not a participant.",
+                    "The application has an action handler, files or caches, but is not a participant.",
                     "Set assent.coordinators and assent.participant.id in a servlet web application with a database,"
                             + " which may be an H2 file. In a test, set assent.enabled=false instead.");
         }
@@ -64,49 +66,51 @@ public final class ActionAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(Branches.class)
     @EnableConfigurationProperties(ActionProperties.class)
+    @Import(Journals.class)
     static final class Journaled {
 
         @Bean
-        ActionJournal assentActionJournal(
-                ParticipantDatabase database,
-                ParticipantDatabase.Opened tables,
-                ParticipantProperties properties,
-                ConfigurableBeanFactory beans,
-                ObjectProvider<DatabaseInitializers> initializers)
-                throws SQLException {
+        ActionRunner assentActions(
+                ActionHandlers handlers,
+                UnitsOfWork units,
+                List<ActionWorker> workers,
+                ObjectProvider<OrmSupport> orm) {
+            return new JournaledActions(
+                    handlers, new ActionUnits(units, orm.getIfAvailable(() -> OrmSupport.NONE)), workers);
+        }
+    }
+
+    /** Gives each participant a journal in its own database. */
+    static final class Journals extends ParticipantBeans.Registrar {
+
+        @Override
+        void define(ParticipantBeans own) {
+            own.define(ActionJournal.class, () -> journal(own));
+            own.define(ActionWorker.class, () -> worker(own));
+            own.define(
+                    CommitGate.class,
+                    () -> new ConfirmationGate(own.get(ActionJournal.class), own.get(ActionWorker.class)));
+        }
+
+        private static ActionJournal journal(ParticipantBeans own) throws SQLException {
+            ParticipantProperties properties = own.properties();
+            ParticipantDatabase.Opened tables = own.get(ParticipantDatabase.Opened.class);
             if (properties.schema() != Schema.CREATE) {
-                initializers.ifAvailable(all -> all.runAll(beans)); // A migration may create the tables.
+                DatabaseInitializers.runAll(own.beanFactory()); // A migration may create the tables.
             }
-            database.prepareJournal(properties.schema(), properties.fallbackUrl() != null);
+            own.get(ParticipantDatabase.class).prepareJournal(properties.schema(), properties.fallbackUrl() != null);
             return tables.journal();
         }
 
-        @Bean
-        ActionWorker assentActionWorker(
-                ActionJournal journal, ActionHandlers handlers, Branches branches, ActionProperties properties) {
+        private static ActionWorker worker(ParticipantBeans own) {
+            ActionProperties properties = own.shared(ActionProperties.class);
             ActionSettings settings = new ActionSettings(
                     properties.scanInterval(),
                     properties.maxRetryDelay(),
                     properties.concurrency(),
                     properties.paused());
-            return new ActionWorker(journal, handlers, branches, settings);
-        }
-
-        @Bean
-        CommitGate assentCommitGate(ActionJournal journal, ActionWorker worker) {
-            return new ConfirmationGate(journal, worker);
-        }
-
-        @Bean
-        Actions assentActions(
-                ActionHandlers handlers,
-                UnitsOfWork units,
-                ActionJournal journal,
-                ActionWorker worker,
-                ApplicationContext context) {
-            ActionUnits actionUnits =
-                    new ActionUnits(units, SingletonSupplier.of(new SpringTransactions(context)::defaultManager));
-            return new JournaledActions(handlers, actionUnits, journal, worker);
+            return new ActionWorker(
+                    own.get(ActionJournal.class), own.shared(ActionHandlers.class), own.get(Branches.class), settings);
         }
     }
 
@@ -116,8 +120,8 @@ public final class ActionAutoConfiguration {
     static final class Metrics {
 
         @Bean
-        ActionMetrics assentActionMetrics(ActionWorker worker, ParticipantProperties properties) {
-            return new ActionMetrics(worker, properties.id());
+        ActionMetrics assentActionMetrics(List<ActionWorker> workers) {
+            return new ActionMetrics(workers);
         }
     }
 
@@ -129,8 +133,11 @@ public final class ActionAutoConfiguration {
 
         @Bean
         @ConditionalOnMissingBean(name = "assentActionsHealthIndicator")
-        HealthIndicator assentActionsHealthIndicator(ActionWorker worker) {
-            return new ActionsHealth(worker::status);
+        HealthIndicator assentActionsHealthIndicator(List<ActionWorker> workers) {
+            return new ActionsHealth(() -> workers.stream()
+                    .map(ActionWorker::status)
+                    .reduce(ActionStatus::plus)
+                    .orElseThrow());
         }
     }
 }

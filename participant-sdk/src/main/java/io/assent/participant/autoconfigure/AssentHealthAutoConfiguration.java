@@ -3,7 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.branch.Branches;
 import io.assent.participant.internal.http.RestCoordinatorClient;
-import java.util.Optional;
+import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -31,7 +31,7 @@ public final class AssentHealthAutoConfiguration {
         return coordinators instanceof RestCoordinatorClient client
                 ? new AssentHealth(
                         client,
-                        () -> Optional.ofNullable(branches.getIfAvailable()).map(Branches::longestInDoubt),
+                        () -> branches.stream().map(Branches::longestInDoubt).max(Duration::compareTo),
                         AssentHealth.MAX_STATUS_AGE)
                 : () -> Health.unknown()
                         .withDetail("coordinators", "unknown, because the application provides its own client")

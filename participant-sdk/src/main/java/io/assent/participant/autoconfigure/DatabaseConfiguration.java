@@ -12,35 +12,56 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.NamedBeanHolder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Role;
+import org.springframework.context.annotation.Import;
 
-/** Configures the participant's database: its dialect, its tables, and the connections of its branches. */
+/** Configures the database of each participant: its dialect, its tables, and the connections of its branches. */
 @Configuration(proxyBeanMethods = false)
+@Import(DatabaseConfiguration.PerParticipant.class)
 final class DatabaseConfiguration {
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    ParticipantDatabase assentParticipantDatabase(
-            ParticipantProperties properties,
-            ConfigurableListableBeanFactory beans,
-            ObjectProvider<XADataSource> xaDataSource)
-            throws SQLException {
-        NamedBeanHolder<DataSource> dataSource = findDataSource(properties.dataSource(), beans);
+    static final class PerParticipant extends ParticipantBeans.Registrar {
+
+        @Override
+        void define(ParticipantBeans own) {
+            own.define(ParticipantDatabase.class, () -> connect(own));
+            own.define(ParticipantDatabase.Opened.class, () -> open(own));
+            own.define(
+                    BranchResource.class,
+                    () -> own.get(ParticipantDatabase.Opened.class).resource());
+            own.define(
+                    Ledger.class,
+                    () -> own.get(ParticipantDatabase.Opened.class).ledger());
+        }
+    }
+
+    private static ParticipantDatabase connect(ParticipantBeans own) throws SQLException {
+        ParticipantProperties properties = own.properties();
+        ParticipantProperties.Database additional = own.additional().orElse(null);
+        NamedBeanHolder<DataSource> dataSource = findDataSource(
+                additional == null ? properties.dataSource() : additional.dataSource(), own.beanFactory());
         return new ParticipantDatabase(
                 dataSource.getBeanInstance(),
                 dataSource.getBeanName(),
-                xaDataSource.getIfAvailable(),
+                additional == null
+                        ? own.beanFactory().getBeanProvider(XADataSource.class).getIfAvailable()
+                        : null,
                 new ParticipantDatabase.Settings(
-                        properties.id(),
-                        properties.connections(),
+                        own.id(),
+                        additional == null ? properties.connections() : additional.connections(),
                         properties.databaseTimeout(),
                         properties.bypassWrappers()));
+    }
+
+    private static ParticipantDatabase.Opened open(ParticipantBeans own) throws SQLException {
+        ParticipantDatabase database = own.get(ParticipantDatabase.class);
+        if (!database.hasTables()) {
+            DatabaseInitializers.runAll(own.beanFactory());
+        }
+        return database.open(own.properties().schema());
     }
 
     private static NamedBeanHolder<DataSource> findDataSource(
@@ -63,35 +84,13 @@ final class DatabaseConfiguration {
      * so recovery cannot wait for the end of the startup. A database without the participant's tables is left alone.
      */
     @Bean(DatabaseInitializers.EARLY_RECOVERY_BEAN)
-    DatabaseInitializers.RecoveryStarted assentOldBranches(
-            ParticipantDatabase database, ObjectProvider<BranchRecovery> recovery) throws SQLException {
-        if (database.hasTables()) {
-            recovery.getObject().startEarly();
+    DatabaseInitializers.RecoveryStarted assentOldBranches(ConfigurableListableBeanFactory beans) throws SQLException {
+        for (ParticipantBeans own : ParticipantBeans.all(beans)) {
+            if (own.get(ParticipantDatabase.class).hasTables()) {
+                own.get(BranchRecovery.class).startEarly();
+            }
         }
         return new DatabaseInitializers.RecoveryStarted();
-    }
-
-    @Bean
-    ParticipantDatabase.Opened assentParticipantTables(
-            ParticipantDatabase database,
-            ParticipantProperties properties,
-            ConfigurableBeanFactory beans,
-            ObjectProvider<DatabaseInitializers> initializers)
-            throws SQLException {
-        if (!database.hasTables()) {
-            initializers.ifAvailable(all -> all.runAll(beans));
-        }
-        return database.open(properties.schema());
-    }
-
-    @Bean
-    BranchResource assentParticipantResource(ParticipantDatabase.Opened database) {
-        return database.resource();
-    }
-
-    @Bean
-    Ledger assentParticipantLedger(ParticipantDatabase.Opened database) {
-        return database.ledger();
     }
 
     @Bean

@@ -24,11 +24,13 @@ record DatabaseInitializers(List<String> initializers) {
     }
 
     /** Runs the initializers now, because Flyway rejects a new database that already contains other tables. */
-    void runAll(ConfigurableBeanFactory beans) {
-        for (String initializer : initializers) {
-            if (!beans.isCurrentlyInCreation(initializer)) {
-                beans.getBean(initializer);
+    static void runAll(ConfigurableBeanFactory beans) {
+        beans.getBeanProvider(DatabaseInitializers.class).ifAvailable(found -> {
+            for (String initializer : found.initializers()) {
+                if (!beans.isCurrentlyInCreation(initializer)) {
+                    beans.getBean(initializer);
+                }
             }
-        }
+        });
     }
 }

@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
 import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.OwnParticipants;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.jpa.HibernateSupport;
 import jakarta.persistence.EntityManagerFactory;
@@ -30,9 +31,11 @@ public final class HibernateAutoConfiguration {
 
     @Bean
     SmartInitializingSingleton assentSecondLevelCacheCheck(
-            ObjectProvider<EntityManagerFactory> factories, ParticipantProperties properties, BranchWork branchWork) {
+            ObjectProvider<EntityManagerFactory> factories,
+            ParticipantProperties properties,
+            OwnParticipants participants) {
         return () -> {
-            List<SessionFactoryImplementor> cached = factories.stream()
+            List<SessionFactoryImplementor> cached = factories.stream(ObjectProvider.UNFILTERED)
                     .map(factory -> factory.unwrap(SessionFactoryImplementor.class))
                     .filter(HibernateAutoConfiguration::isCached)
                     .toList();
@@ -47,8 +50,8 @@ public final class HibernateAutoConfiguration {
                                 + " (spring.jpa.properties.hibernate.cache.use_second_level_cache=false), or set"
                                 + " assent.participant.second-level-cache=evict.");
             }
-            branchWork.afterWork(
-                    () -> cached.forEach(factory -> factory.getCache().evictAllRegions()));
+            Runnable evict = () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
+            participants.all().forEach(participant -> participant.afterWork(evict));
         };
     }
 
@@ -64,7 +67,8 @@ public final class HibernateAutoConfiguration {
             HibernateSupport hibernate) {
         return () -> {
             if (properties.checkUnsavedEntities()) {
-                factories.forEach(factory -> hibernate.listenTo(factory.unwrap(SessionFactoryImplementor.class)));
+                factories.stream(ObjectProvider.UNFILTERED)
+                        .forEach(factory -> hibernate.listenTo(factory.unwrap(SessionFactoryImplementor.class)));
             }
         };
     }

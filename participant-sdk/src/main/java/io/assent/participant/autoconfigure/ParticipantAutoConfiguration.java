@@ -1,34 +1,22 @@
 package io.assent.participant.autoconfigure;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.Ledger;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.branch.BranchDrain;
-import io.assent.participant.internal.branch.BranchRecovery;
 import io.assent.participant.internal.branch.BranchWork;
-import io.assent.participant.internal.branch.Branches;
-import io.assent.participant.internal.branch.CommitGate;
 import io.assent.participant.internal.branch.DirectVotes;
-import io.assent.participant.internal.branch.HorizonTracker;
-import io.assent.participant.internal.branch.Incarnations;
-import io.assent.participant.internal.branch.MessageHandler;
-import io.assent.participant.internal.branch.NoticeCounters;
-import io.assent.participant.internal.branch.ObservedResource;
 import io.assent.participant.internal.branch.OrmSupport;
 import io.assent.participant.internal.branch.OwnBranches;
-import io.assent.participant.internal.branch.ParticipantIdentity;
-import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.participant.internal.branch.OwnParticipants;
 import io.assent.participant.internal.branch.Peers;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.PeerClient;
-import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -42,13 +30,13 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Configures the service as a participant, whose database takes part in distributed transactions through XA. */
+/** Configures the service as a participant, whose databases take part in distributed transactions through XA. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
 @ConditionalOnProperty("assent.participant.id")
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnClass({DelegatingDataSource.class, HikariDataSource.class, ServerProperties.class})
 @EnableConfigurationProperties({ParticipantProperties.class, ServerProperties.class})
-@Import(DatabaseConfiguration.class)
+@Import({DatabaseConfiguration.class, BranchBeans.class})
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class ParticipantAutoConfiguration {
 
@@ -77,11 +65,6 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    NoticeCounters assentNotices(ParticipantProperties properties) {
-        return new NoticeCounters(properties.id());
-    }
-
-    @Bean
     Peers assentPeers(ParticipantProperties properties, InitiatorProperties initiator, ServiceSecurity security) {
         if (properties.peers() && security.requireSignature() && security.secret() == null) {
             LOG.warn(
@@ -98,35 +81,6 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    Branches assentBranches(
-            BranchResource resource,
-            Ledger ledger,
-            NoticeCounters notices,
-            Peers peers,
-            ParticipantProperties properties,
-            ObjectProvider<Tracing> tracing) {
-        Tracing spans = tracing.getIfAvailable(() -> Tracing.OFF);
-        return new Branches(
-                spans.isOn() ? new ObservedResource(resource, spans.observations()) : resource,
-                ledger,
-                notices,
-                peers,
-                properties.lookup().after(),
-                properties.lookup().longest());
-    }
-
-    @Bean
-    Incarnations assentIncarnations(Ledger ledger, CoordinatorClient coordinators) {
-        return new Incarnations(ledger, coordinators);
-    }
-
-    @Bean
-    HorizonTracker assentHorizons(
-            Branches branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {
-        return new HorizonTracker(branches, resource, ledger, coordinators);
-    }
-
-    @Bean
     DirectVotes assentDirectVotes(
             ParticipantProperties properties, ServiceSecurity security, CoordinatorClient coordinators) {
         return properties.directVotes()
@@ -139,65 +93,28 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    ParticipantMessages assentParticipantMessages(
-            Branches branches,
-            Incarnations incarnations,
-            HorizonTracker horizons,
-            DirectVotes directVotes,
-            ObjectProvider<CommitGate> gate) {
-        return new MessageHandler(
-                branches, incarnations, horizons, directVotes, gate.getIfAvailable(() -> CommitGate.OPEN));
-    }
-
-    @Bean
-    ParticipantIdentity assentIdentity(
-            ParticipantProperties properties, EndpointUrl url, BranchResource resource, ApplicationContext context) {
-        String fallback = properties.fallbackUrl() == null ? null : EndpointUrl.forBaseUrl(properties.fallbackUrl());
-        // A one-phase commit has no acknowledgement that the gate could delay (rule R6).
-        boolean gated = context.getBeanNamesForType(CommitGate.class, true, false).length > 0;
-        return new ParticipantIdentity(properties.id(), url::get, fallback, resource.onePhase() && !gated);
-    }
-
-    @Bean
-    BranchWork assentBranchWork(
-            Branches branches,
-            UnitsOfWork units,
-            ParticipantIdentity identity,
-            Incarnations incarnations,
-            ParticipantDatabase database,
-            ParticipantDatabase.Opened tables) {
-        return new BranchWork(branches, units, identity, incarnations, database.dataSourceName(), tables.access());
+    OwnParticipants assentOwnParticipants(ConfigurableListableBeanFactory beans, ParticipantProperties properties) {
+        properties.databases().forEach((name, database) -> {
+            String manager = database.transactionManager();
+            if (!beans.containsBean(manager)) {
+                throw new StartupRefusedException(
+                        "Unable to find the transaction manager of an additional database: there is no bean named \""
+                                + manager + "\".",
+                        "Define a transaction manager for the data source \"" + database.dataSource()
+                                + "\", and name it in assent.participant.databases." + name + ".transaction-manager.");
+            }
+        });
+        return new OwnParticipants(ParticipantBeans.all(beans).stream()
+                .map(own -> own.get(BranchWork.class))
+                .toList());
     }
 
     @Bean
     LocalBranches assentOwnBranches(
-            BranchWork branchWork,
             UnitsOfWork units,
+            OwnParticipants participants,
             ObjectProvider<PlatformTransactionManager> manager,
             ObjectProvider<OrmSupport> orm) {
-        return new OwnBranches(branchWork, units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
-    }
-
-    /** Recovery may begin before startup has finished, so the destroy method stops it if startup fails. */
-    @Bean(destroyMethod = "stop")
-    BranchRecovery assentBranchRecovery(
-            Branches branches,
-            HorizonTracker horizons,
-            Incarnations incarnations,
-            CoordinatorClient coordinators,
-            NoticeCounters notices,
-            ParticipantProperties properties) {
-        return new BranchRecovery(
-                branches,
-                horizons,
-                incarnations,
-                coordinators,
-                notices,
-                properties.lookup().scan());
-    }
-
-    @Bean
-    BranchDrain assentBranchDrain(Branches branches, ParticipantProperties properties) {
-        return new BranchDrain(branches, properties.drain());
+        return new OwnBranches(participants, units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
     }
 }

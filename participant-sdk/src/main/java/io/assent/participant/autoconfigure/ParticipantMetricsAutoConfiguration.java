@@ -7,16 +7,22 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 
-/** Publishes metrics about the participant's branches. */
+/** Publishes metrics about the branches of each participant. */
 @AutoConfiguration(after = ParticipantAutoConfiguration.class)
 @ConditionalOnClass(MeterBinder.class)
 @ConditionalOnBean(Branches.class)
+@Import(ParticipantMetricsAutoConfiguration.Binders.class)
 public final class ParticipantMetricsAutoConfiguration {
 
-    @Bean
-    BranchMetrics assentBranchMetrics(Branches branches, NoticeCounters notices) {
-        return new BranchMetrics(branches, notices);
+    static final class Binders extends ParticipantBeans.Registrar {
+
+        @Override
+        void define(ParticipantBeans own) {
+            own.define(
+                    BranchMetrics.class,
+                    () -> new BranchMetrics(own.get(Branches.class), own.get(NoticeCounters.class)));
+        }
     }
 }

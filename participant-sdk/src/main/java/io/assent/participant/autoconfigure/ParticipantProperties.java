@@ -4,10 +4,14 @@ import io.assent.participant.internal.jdbc.Schema;
 import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.StringUtils;
 
 /**
  * Configuration properties for a service that takes part in distributed transactions.
@@ -21,6 +25,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param aliases Additional base URLs at which coordinators reach this instance, such as a previous value of url.
  *     Signatures for these URLs are accepted too.
  * @param dataSource Bean name of the participant's data source. Defaults to the primary data source.
+ * @param databases Additional databases of this service, by any name. Each is a separate participant, with the keys id,
+ *     data-source, transaction-manager and, optionally, connections.
  * @param schema How the participant's tables are initialized at startup: create, validate or none.
  * @param connections Maximum number of branches that are active or in doubt at the same time. Each uses its own
  *     connection. Defaults to the size of the application's connection pool.
@@ -50,6 +56,7 @@ public record ParticipantProperties(
         @Nullable URI fallbackUrl,
         @DefaultValue List<URI> aliases,
         @Nullable String dataSource,
+        @DefaultValue Map<String, Database> databases,
         @DefaultValue("create") Schema schema,
         @Nullable Integer connections,
         @DefaultValue("refuse") SecondLevelCache secondLevelCache,
@@ -61,6 +68,22 @@ public record ParticipantProperties(
         @DefaultValue("true") boolean checkUnsavedEntities,
         @DefaultValue("10s") Duration drain,
         @DefaultValue Lookup lookup) {
+
+    private static final int MAX_DATABASES = 16;
+
+    /**
+     * An additional database of the service.
+     *
+     * @param id Participant ID of the database. Do not change it after the first start.
+     * @param dataSource Bean name of the database's data source.
+     * @param transactionManager Bean name of the transaction manager for that data source.
+     * @param connections Maximum number of branches that are active or in doubt at the same time.
+     */
+    public record Database(
+            String id,
+            String dataSource,
+            String transactionManager,
+            @Nullable Integer connections) {}
 
     /** Strategy for Hibernate's caches, which are updated before the outcome of a transaction is known. */
     public enum SecondLevelCache {
@@ -76,19 +99,14 @@ public record ParticipantProperties(
      * @throws IllegalArgumentException if a value is invalid
      */
     public ParticipantProperties {
-        if (!Member.isParticipantId(id)) {
-            throw new IllegalArgumentException(
-                    "assent.participant.id must be 1 to 64 letters, digits, dots, hyphens or underscores, but is \""
-                            + id + "\"");
-        }
+        checkId("id", id);
+        databases = Map.copyOf(databases);
+        checkDatabases(id, databases);
         check("url", url);
         check("fallback-url", fallbackUrl);
         aliases = List.copyOf(aliases);
         aliases.forEach(alias -> check("aliases", alias));
-        if (connections != null && connections < 1) {
-            throw new IllegalArgumentException(
-                    "assent.participant.connections must be at least 1, but is " + connections);
-        }
+        checkConnections("connections", connections);
         if (databaseTimeout.compareTo(Duration.ofSeconds(2)) < 0) {
             throw new IllegalArgumentException(
                     "assent.participant.database-timeout must be at least 2s, because the SDK"
@@ -101,6 +119,43 @@ public record ParticipantProperties(
         if (drain.isNegative()) {
             throw new IllegalArgumentException("assent.participant.drain must not be negative, but is " + drain);
         }
+    }
+
+    private static void checkId(String name, @Nullable String id) {
+        if (id == null || !Member.isParticipantId(id)) {
+            throw new IllegalArgumentException("assent.participant." + name
+                    + " must be 1 to 64 letters, digits, dots, hyphens or underscores, but is "
+                    + (id == null ? "not set" : "\"" + id + "\""));
+        }
+    }
+
+    private static void checkConnections(String name, @Nullable Integer connections) {
+        if (connections != null && connections < 1) {
+            throw new IllegalArgumentException(
+                    "assent.participant." + name + " must be at least 1, but is " + connections);
+        }
+    }
+
+    private static void checkDatabases(String mainId, Map<String, Database> databases) {
+        if (databases.size() > MAX_DATABASES) {
+            throw new IllegalArgumentException("assent.participant.databases can have at most " + MAX_DATABASES
+                    + " entries, but has " + databases.size());
+        }
+        Set<String> ids = new HashSet<>(Set.of(mainId));
+        Set<String> managers = new HashSet<>();
+        databases.forEach((name, database) -> {
+            String prefix = "databases." + name + ".";
+            checkId(prefix + "id", database.id());
+            checkConnections(prefix + "connections", database.connections());
+            if (!StringUtils.hasText(database.dataSource()) || !StringUtils.hasText(database.transactionManager())) {
+                throw new IllegalArgumentException("assent.participant." + prefix
+                        + "data-source and transaction-manager must both be set to the names of beans");
+            }
+            if (!ids.add(database.id()) || !managers.add(database.transactionManager())) {
+                throw new IllegalArgumentException("assent.participant." + prefix
+                        + "id and transaction-manager must differ from those of the service's other databases");
+            }
+        });
     }
 
     private static void check(String name, @Nullable URI url) {

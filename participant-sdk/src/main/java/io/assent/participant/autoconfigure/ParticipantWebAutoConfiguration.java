@@ -2,14 +2,18 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.http.BranchEndpoint;
 import io.assent.participant.internal.http.BranchRejectionAdvice;
 import io.assent.participant.internal.http.CoordinatorKeys;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -17,6 +21,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
@@ -25,7 +30,7 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.web.servlet.DispatcherServlet;
 
 /**
- * Configures the participant's endpoint.
+ * Configures the endpoint of each participant.
  *
  * <p>This runs after Spring Boot's security auto-configuration. Otherwise, the SDK's filter chain would make Spring
  * Boot's default chain, which protects all other paths, back off.
@@ -35,27 +40,45 @@ import org.springframework.web.servlet.DispatcherServlet;
         afterName = "org.springframework.boot.security.autoconfigure.web.servlet.ServletWebSecurityAutoConfiguration")
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnBean(BranchWork.class)
+@Import(ParticipantWebAutoConfiguration.Endpoints.class)
 public final class ParticipantWebAutoConfiguration {
 
-    @Bean
-    ServletRegistrationBean<BranchEndpoint> assentBranchEndpoint(
-            ParticipantMessages messages,
-            ServiceSecurity security,
-            EndpointUrl url,
-            ParticipantProperties participant,
-            CoordinatorClient coordinators) {
-        List<String> aliases = Stream.concat(
-                        Stream.ofNullable(participant.fallbackUrl()), participant.aliases().stream())
-                .map(EndpointUrl::forBaseUrl)
+    /** Registers one participant's endpoint with the servlet container. */
+    static final class EndpointServlet extends ServletRegistrationBean<BranchEndpoint> {
+
+        EndpointServlet(BranchEndpoint endpoint, String path) {
+            super(endpoint, path);
+        }
+    }
+
+    static final class Endpoints extends ParticipantBeans.Registrar {
+
+        @Override
+        void define(ParticipantBeans own) {
+            own.define(EndpointServlet.class, () -> {
+                EndpointServlet registration =
+                        new EndpointServlet(endpoint(own), BranchEndpoint.PATH + own.endpointSuffix());
+                registration.setName(own.beanName(BranchEndpoint.class));
+                return registration;
+            });
+        }
+    }
+
+    private static BranchEndpoint endpoint(ParticipantBeans own) {
+        ParticipantProperties properties = own.properties();
+        String suffix = own.endpointSuffix();
+        List<String> aliases = Stream.concat(Stream.ofNullable(properties.fallbackUrl()), properties.aliases().stream())
+                .map(base -> EndpointUrl.forBaseUrl(base) + suffix)
                 .toList();
-        Supplier<List<String>> endpoints =
-                () -> Stream.concat(Stream.of(url.get()), aliases.stream()).toList();
-        CoordinatorKeys keys = new CoordinatorKeys(participant.id(), endpoints, coordinators, InstantSource.system());
-        BranchEndpoint endpoint = new BranchEndpoint(messages, security.endpointAccess(keys, participant.peers()));
-        ServletRegistrationBean<BranchEndpoint> registration =
-                new ServletRegistrationBean<>(endpoint, BranchEndpoint.PATH);
-        registration.setName("assentBranchEndpoint");
-        return registration;
+        Supplier<String> url = own.get(ParticipantIdentity.class).endpoint();
+        CoordinatorKeys keys = new CoordinatorKeys(
+                own.id(),
+                () -> Stream.concat(Stream.of(url.get()), aliases.stream()).toList(),
+                own.shared(CoordinatorClient.class),
+                InstantSource.system());
+        return new BranchEndpoint(
+                own.get(ParticipantMessages.class),
+                own.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers()));
     }
 
     /** Renders rejected calls as problem details if Spring MVC is present. */
@@ -69,7 +92,7 @@ public final class ParticipantWebAutoConfiguration {
         }
     }
 
-    /** Exempts only the participant's endpoint from Spring Security. The endpoint authenticates coordinators itself. */
+    /** Exempts only the participants' endpoints from Spring Security. They authenticate coordinators themselves. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({EnableWebSecurity.class, SecurityFilterChain.class})
     @ConditionalOnBean(SecurityFilterChain.class)
@@ -77,9 +100,12 @@ public final class ParticipantWebAutoConfiguration {
 
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
-        SecurityFilterChain assentEndpointSecurity() {
+        SecurityFilterChain assentEndpointSecurity(ConfigurableListableBeanFactory beans) {
+            Set<String> paths = ParticipantBeans.all(beans).stream()
+                    .map(own -> BranchEndpoint.PATH + own.endpointSuffix())
+                    .collect(Collectors.toSet());
             return new DefaultSecurityFilterChain(
-                    request -> BranchEndpoint.PATH.equals(request.getServletPath()) && request.getPathInfo() == null);
+                    request -> paths.contains(request.getServletPath()) && request.getPathInfo() == null);
         }
     }
 }

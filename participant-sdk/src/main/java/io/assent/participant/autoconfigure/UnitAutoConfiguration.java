@@ -5,14 +5,13 @@ import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
 import io.assent.participant.internal.branch.BranchInterceptor;
 import io.assent.participant.internal.branch.BranchListener;
-import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.LocalTransactionInterceptor;
 import io.assent.participant.internal.branch.OrmSupport;
+import io.assent.participant.internal.branch.OwnParticipants;
 import io.assent.participant.internal.branch.ProgrammaticTransactions;
 import io.assent.participant.internal.branch.TransactionalEvents;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.jdbc.DataSourcePostProcessor;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -41,8 +40,8 @@ public final class UnitAutoConfiguration {
     /** Looks up the participant's beans lazily, because these infrastructure beans are created before all others. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static UnitsOfWork assentUnits(ObjectProvider<BranchWork> branchWork) {
-        return new UnitsOfWork(SingletonSupplier.of(() -> Optional.ofNullable(branchWork.getIfAvailable())));
+    static UnitsOfWork assentUnits(ObjectProvider<OwnParticipants> participants) {
+        return new UnitsOfWork(SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)));
     }
 
     @Bean
@@ -80,7 +79,7 @@ public final class UnitAutoConfiguration {
         return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
     }
 
-    private static Supplier<OrmSupport> orm(BeanFactory beans) {
+    static Supplier<OrmSupport> orm(BeanFactory beans) {
         return SingletonSupplier.of(
                 () -> beans.getBeanProvider(OrmSupport.class).getIfAvailable(() -> OrmSupport.NONE));
     }

@@ -1,5 +1,6 @@
 -- The actions that await confirm or cancel. A row is inserted by a separate transaction before the action is
 -- attempted. Times are milliseconds since the epoch. An action whose column failed is 1 is not retried.
+-- An action that changes a file has a lock key, which keeps other transactions from changing that file.
 CREATE TABLE IF NOT EXISTS assent_action (
     transaction_id VARCHAR(40) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     action_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
@@ -10,6 +11,8 @@ CREATE TABLE IF NOT EXISTS assent_action (
     attempts INTEGER DEFAULT 0 NOT NULL,
     failed SMALLINT DEFAULT 0 NOT NULL,
     last_error VARCHAR(500),
+    lock_key VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin,
+    CONSTRAINT assent_action_lock UNIQUE (lock_key),
     CONSTRAINT assent_action_pk PRIMARY KEY (transaction_id, action_id)
 ) ENGINE = InnoDB;
 

@@ -93,7 +93,8 @@ class ActionAutoConfigurationTest {
                 .withBean(Texts.class)
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasRootCauseMessage("The application has an action handler, but is not a participant."));
+                        .hasRootCauseMessage(
+                                "The application has an action handler, files or caches, but is not a participant."));
     }
 
     @Test

@@ -23,6 +23,7 @@ import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.ReplyForm;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,8 +32,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** A minimal two-phase coordinator for one participant. It delivers its messages before a request returns. */
-class InProcessCoordinator implements CoordinatorClient {
+/** A minimal two-phase coordinator for the participants of one application. It delivers its messages before a request returns. */
+public class InProcessCoordinator implements CoordinatorClient {
 
     private static final long TERM = 3;
     private static final AtomicInteger SEQUENCE = new AtomicInteger();
@@ -45,7 +46,7 @@ class InProcessCoordinator implements CoordinatorClient {
         this.participant = participant;
     }
 
-    private static TransactionId issue() {
+    public static TransactionId issue() {
         return TransactionId.issue(
                 new TransactionId.Birth(0, 900, TERM, SEQUENCE.incrementAndGet()), Protocol.TWO_PHASE, 5, KEY);
     }
@@ -70,41 +71,39 @@ class InProcessCoordinator implements CoordinatorClient {
         if (outcomes.get(transaction.toString()) == Outcome.ABORTED) {
             throw new TransactionAbortedException(transaction, new AbortReason(AbortReason.Code.INITIATOR, null, null));
         }
+        List<Member> prepared = new ArrayList<>();
         for (Member member : branches) {
-            if (member.vote() == null && member.onePhase()) {
+            if (member.vote() == null && member.onePhase() && branches.size() == 1) {
                 ReplyForm reply = send(new Message.CommitOnePhase(
                         transaction, member.participant(), TERM, member.token(), member.calls()));
-                requireOrAbort("COMMITTED".equals(reply.outcome()), transaction, member, reply.reason());
+                requireOrAbort("COMMITTED".equals(reply.outcome()), transaction, member, branches, reply.reason());
             } else if (member.vote() == null) {
                 ReplyForm reply = send(new Message.Prepare(
                         transaction, member.participant(), TERM, branches, 60_000, member.token(), member.calls()));
-                requireOrAbort(!"NO".equals(reply.vote()), transaction, member, reply.reason());
+                requireOrAbort(!"NO".equals(reply.vote()), transaction, member, branches, reply.reason());
                 if ("YES".equals(reply.vote())) {
-                    decideCommit(transaction, member);
+                    prepared.add(member);
                 }
             } else {
-                requireOrAbort(member.vote() != Vote.NO, transaction, member, null);
+                requireOrAbort(member.vote() != Vote.NO, transaction, member, branches, null);
                 if (member.vote() == Vote.YES) {
-                    decideCommit(transaction, member);
+                    prepared.add(member);
                 }
             }
         }
         outcomes.put(transaction.toString(), Outcome.COMMITTED);
+        // A COMMIT without a reply is not repeated. The participant then has to look the outcome up.
+        prepared.forEach(member -> deliver(new Message.Commit(transaction, member.participant(), TERM, prepared)));
         return get(transaction, until);
     }
 
-    private void requireOrAbort(boolean good, TransactionId transaction, Member member, @Nullable String reason) {
+    private void requireOrAbort(
+            boolean good, TransactionId transaction, Member member, List<Member> branches, @Nullable String reason) {
         if (!good) {
-            abort(transaction, reason, List.of(member), Deadline.in(Duration.ZERO));
+            abort(transaction, reason, branches, Deadline.in(Duration.ZERO));
             throw new TransactionAbortedException(
                     transaction, new AbortReason(AbortReason.Code.VOTE_NO, member.participant(), reason));
         }
-    }
-
-    /** A COMMIT without a reply is not repeated. The participant then has to look the outcome up. */
-    private void decideCommit(TransactionId transaction, Member member) {
-        outcomes.put(transaction.toString(), Outcome.COMMITTED);
-        deliver(new Message.Commit(transaction, member.participant(), TERM, List.of(member)));
     }
 
     @Override
@@ -124,10 +123,10 @@ class InProcessCoordinator implements CoordinatorClient {
     }
 
     private List<ReplyForm> deliver(Message message) {
-        return participant
-                .getObject()
-                .answer(new MessageBatch(List.of(MessageForm.of(message, 0)), List.of()))
-                .replies();
+        MessageBatch batch = new MessageBatch(List.of(MessageForm.of(message, 0)), List.of());
+        return participant.stream()
+                .flatMap(each -> each.answer(batch).replies().stream())
+                .toList();
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.internal.branch.OwnParticipants;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.branch.TransactionalEvents;
 import io.assent.participant.internal.branch.UnitsOfWork;
@@ -15,7 +16,6 @@ import io.assent.protocol.Protocol;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -52,7 +52,7 @@ class JoinedEventTest {
     @BeforeEach
     void start() {
         application.registerBean(
-                TransactionalEvents.class, () -> new TransactionalEvents(new UnitsOfWork(Optional::empty)));
+                TransactionalEvents.class, () -> new TransactionalEvents(new UnitsOfWork(() -> OwnParticipants.NONE)));
         application.registerBean(Listener.class, () -> listener);
         application.refresh();
     }

@@ -5,7 +5,9 @@ import io.assent.protocol.TransactionId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,8 +44,26 @@ public interface ActionJournal {
      */
     record Backlog(String handler, long pending, long failed, Instant oldest) {}
 
-    /** Durably writes the intent in a separate transaction. Fails if the branch no longer accepts work. */
-    void writeIntent(BranchAccess branch, Intent intent);
+    /**
+     * Durably writes the intent in a separate transaction. Fails if the branch no longer accepts work.
+     *
+     * @param lockKey a key that no other intent may have at the same time (rule R7), or null
+     * @throws org.springframework.dao.ConcurrencyFailureException if another intent has the key
+     */
+    void writeIntent(BranchAccess branch, Intent intent, @Nullable String lockKey);
+
+    /** Returns the transaction whose intent has the key. */
+    Optional<TransactionId> holderOf(String lockKey);
+
+    /** Returns the IDs of the handler's actions, in any state. */
+    Set<UUID> idsOf(String handler);
+
+    /**
+     * Returns a value that all instances share, after storing the initial one if there is none yet.
+     *
+     * @param initial supplies at most 64 ASCII characters
+     */
+    String sharedValue(String name, Supplier<String> initial);
 
     /** Writes the result inside the branch. */
     void writeResult(BranchAccess branch, Intent intent, String result);

@@ -5,23 +5,26 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Publishes {@code assent.participant.actions} by state, and {@code assent.participant.actions.age}. */
 public final class ActionMetrics implements MeterBinder {
 
-    private final ActionWorker worker;
-    private final String participant;
+    private final List<ActionWorker> workers;
 
-    /** Creates the binder for one participant. */
-    public ActionMetrics(ActionWorker worker, String participant) {
-        this.worker = worker;
-        this.participant = participant;
+    /** Creates the binder for the participants of one service. */
+    public ActionMetrics(List<ActionWorker> workers) {
+        this.workers = List.copyOf(workers);
     }
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        Tags tags = Tags.of("participant", participant);
+        workers.forEach(worker -> bind(worker, registry));
+    }
+
+    private static void bind(ActionWorker worker, MeterRegistry registry) {
+        Tags tags = Tags.of("participant", worker.participant());
         Gauge.builder("assent.participant.actions", worker, w -> w.status().pending())
                 .description("Actions in the journal that all instances of the participant share")
                 .tags(tags.and("state", "pending"))

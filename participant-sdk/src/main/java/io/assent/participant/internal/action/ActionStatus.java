@@ -4,6 +4,7 @@ import io.assent.participant.internal.action.ActionJournal.Backlog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
@@ -29,6 +30,17 @@ public record ActionStatus(
                 unknownHandlers,
                 paused,
                 NestedExceptionUtils.getMostSpecificCause(failure).toString());
+    }
+
+    /** Combines the statuses of two journals. */
+    public ActionStatus plus(ActionStatus other) {
+        return new ActionStatus(
+                Stream.concat(backlogs.stream(), other.backlogs.stream()).toList(),
+                Stream.concat(unknownHandlers.stream(), other.unknownHandlers.stream())
+                        .distinct()
+                        .toList(),
+                paused || other.paused,
+                error != null ? error : other.error);
     }
 
     /** Returns the number of actions that await the outcome, confirm or cancel. */

@@ -65,6 +65,14 @@ public final class ActionWorker implements SmartLifecycle {
         scheduler.setErrorHandler(failure -> LOG.warn("A scan of the action journal failed", failure));
     }
 
+    String participant() {
+        return branches.participant();
+    }
+
+    ActionJournal journal() {
+        return journal;
+    }
+
     /** Returns what the last scan found, without accessing the journal. */
     public ActionStatus status() {
         return status;

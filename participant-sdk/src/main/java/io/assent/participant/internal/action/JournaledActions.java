@@ -1,28 +1,41 @@
 package io.assent.participant.internal.action;
 
+import io.assent.participant.Deadline;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.action.ActionHandler;
-import io.assent.participant.action.Actions;
 import io.assent.participant.internal.action.ActionJournal.Intent;
 import io.assent.participant.internal.branch.ActionUnits;
 import io.assent.participant.internal.branch.ActionUnits.WritingUnit;
+import io.assent.protocol.AbortReason;
+import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.transaction.IllegalTransactionStateException;
 
 /** Runs the try step of actions between their two journal entries (rules R1 and R2). */
-public final class JournaledActions implements Actions {
+public final class JournaledActions implements ActionRunner {
+
+    private static final Duration LOCK_POLL_INTERVAL = Duration.ofMillis(20);
 
     private final ActionHandlers handlers;
     private final ActionUnits units;
-    private final ActionJournal journal;
-    private final ActionWorker worker;
+    private final Map<String, ActionWorker> workers;
 
-    /** Creates the entry point for one participant. */
-    public JournaledActions(ActionHandlers handlers, ActionUnits units, ActionJournal journal, ActionWorker worker) {
+    /** Creates the entry point for one service, which has a worker for each of its participants. */
+    public JournaledActions(ActionHandlers handlers, ActionUnits units, List<ActionWorker> workers) {
         this.handlers = handlers;
         this.units = units;
-        this.journal = journal;
-        this.worker = worker;
+        this.workers = workers.stream().collect(Collectors.toMap(ActionWorker::participant, worker -> worker));
     }
 
     @Override
@@ -30,16 +43,71 @@ public final class JournaledActions implements Actions {
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
         NamedHandler named = handlers.of(handler);
         String json = named.writeArgument(argument);
-        return (R) units.inWritingUnit(named.name(), unit -> attempt(unit, named, json));
+        return (R) units.inWritingUnit(
+                named.name(), unit -> attempt(unit, named, json, null, id -> named.reserve(id, json)));
     }
 
-    private @Nullable Object attempt(WritingUnit unit, NamedHandler handler, String argument) {
+    @Override
+    public <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve) {
+        NamedHandler named = handlers.of(handler);
+        String json = named.writeArgument(argument);
+        units.inWritingUnit(named.name(), unit -> {
+            if (!unit.isInMainDatabase()) {
+                throw new IllegalTransactionStateException("The action \"" + named.name() + "\" cannot run in the"
+                        + " branch of \"" + unit.participant() + "\", because its locks are in the service's main"
+                        + " database. Run it in a method that uses the main database, or between such methods.");
+            }
+            try {
+                return attempt(unit, named, json, lock, id -> named.reserveWith(id, () -> reserve.apply(id)));
+            } catch (UncheckedIOException e) {
+                unit.access().recordViolation(String.valueOf(e.getMessage()));
+                throw e;
+            }
+        });
+    }
+
+    @Override
+    public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument) {
+        NamedHandler named = handlers.of(handler);
+        try {
+            String json = named.writeArgument(argument);
+            units.inEachChangedBranch(
+                    named.name(), unit -> attempt(unit, named, json, null, id -> named.reserve(id, json)));
+        } catch (RuntimeException e) {
+            TransactionContext context = TransactionContext.current();
+            if (context != null) {
+                context.setRollbackOnly(new AbortReason(
+                        AbortReason.Code.INITIATOR,
+                        null,
+                        "the action \"" + named.name() + "\" was not recorded: " + e));
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public boolean isInDistributedTransaction() {
+        return units.isInDistributedTransaction();
+    }
+
+    private @Nullable Object attempt(
+            WritingUnit unit,
+            NamedHandler handler,
+            String argument,
+            @Nullable Lock lock,
+            Function<UUID, @Nullable Object> reserve) {
+        ActionWorker worker = Objects.requireNonNull(workers.get(unit.participant()));
+        ActionJournal journal = worker.journal();
         worker.admit(unit.transaction(), handler.name());
         Instant now = Instant.now();
         Intent intent = new Intent(
                 unit.transaction(), UUID.randomUUID(), handler.name(), argument, now, worker.firstScanAfter(now));
-        journal.writeIntent(unit.access(), intent);
-        Object result = unit.callOutside(() -> handler.reserve(intent.id(), argument));
+        if (lock == null) {
+            journal.writeIntent(unit.access(), intent, null);
+        } else {
+            writeLockedIntent(journal, unit, intent, lock);
+        }
+        Object result = unit.callOutside(() -> reserve.apply(intent.id()));
         try {
             journal.writeResult(unit.access(), intent, handler.resultType().write(result));
         } catch (RuntimeException | Error e) {
@@ -48,5 +116,21 @@ public final class JournaledActions implements Actions {
             throw e;
         }
         return result;
+    }
+
+    private static void writeLockedIntent(ActionJournal journal, WritingUnit unit, Intent intent, Lock lock) {
+        Deadline until = Deadline.in(lock.timeout());
+        while (true) {
+            try {
+                journal.writeIntent(unit.access(), intent, lock.key());
+                return;
+            } catch (ConcurrencyFailureException locked) {
+                boolean own = journal.holderOf(lock.key()).equals(Optional.of(unit.transaction()));
+                if (own || until.isOver()) {
+                    throw lock.conflict().apply(own);
+                }
+                LockSupport.parkNanos(LOCK_POLL_INTERVAL.toNanos());
+            }
+        }
     }
 }

@@ -1,11 +1,11 @@
 package io.assent.participant.internal.action;
 
 import io.assent.participant.action.ActionHandler;
-import io.assent.participant.action.Actions;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -15,7 +15,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Ties actions to the local Spring transaction, for tests that disable the SDK. Nothing is stored, and confirm or cancel
  * is called once, when that transaction completes.
  */
-public final class LocalActions implements Actions {
+public final class LocalActions implements ActionRunner {
 
     private final ActionHandlers handlers;
 
@@ -27,7 +27,28 @@ public final class LocalActions implements Actions {
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is the one that this handler returned.
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
-        NamedHandler named = handlers.of(handler);
+        Completion completion = register(handlers.of(handler), argument);
+        return (R) completion.record(completion.handler.reserve(completion.id, completion.argument));
+    }
+
+    /** Takes no lock. */
+    @Override
+    public <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve) {
+        Completion completion = register(handlers.of(handler), argument);
+        Object unused = completion.record(reserve.apply(completion.id));
+    }
+
+    @Override
+    public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument) {
+        Object unused = run(handler, argument);
+    }
+
+    @Override
+    public boolean isInDistributedTransaction() {
+        return false;
+    }
+
+    private static Completion register(NamedHandler named, Object argument) {
         Completion completion = new Completion(named, named.writeArgument(argument));
         if (!TransactionSynchronizationManager.isActualTransactionActive()
                 || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
@@ -35,7 +56,7 @@ public final class LocalActions implements Actions {
                     + "\" requires a read-write transaction. Run it in a @Branch or @DistributedTransactional method.");
         }
         TransactionSynchronizationManager.registerSynchronization(completion);
-        return (R) completion.reserve();
+        return completion;
     }
 
     private static final class Completion implements TransactionSynchronization {
@@ -52,8 +73,7 @@ public final class LocalActions implements Actions {
         }
 
         @Nullable
-        Object reserve() {
-            Object value = handler.reserve(id, argument);
+        Object record(@Nullable Object value) {
             result = handler.resultType().write(value);
             return value;
         }

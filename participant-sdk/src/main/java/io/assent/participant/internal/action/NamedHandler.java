@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +34,14 @@ record NamedHandler(
 
     @Nullable
     Object reserve(UUID id, String argument) {
+        return reserveWith(id, () -> bean.reserve(id, readArgument(argument)));
+    }
+
+    /** Runs a try step through the interceptors. */
+    @Nullable
+    Object reserveWith(UUID id, Supplier<@Nullable Object> step) {
         AtomicReference<@Nullable Object> result = new AtomicReference<>();
-        call(0, Step.RESERVE, id, () -> result.set(bean.reserve(id, readArgument(argument))));
+        call(0, Step.RESERVE, id, () -> result.set(step.get()));
         return result.get();
     }
 

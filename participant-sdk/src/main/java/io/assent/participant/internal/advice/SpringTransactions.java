@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.context.ApplicationContext;
@@ -133,6 +134,11 @@ public final class SpringTransactions {
 
     /** Returns the application's default transaction manager, if it has one. */
     public Optional<PlatformTransactionManager> defaultManager() {
+        return defaultManager(beans);
+    }
+
+    /** Returns the default transaction manager among these beans, if there is one. */
+    public static Optional<PlatformTransactionManager> defaultManager(BeanFactory beans) {
         TransactionManagementConfigurer configurer =
                 beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
         return configurer != null

@@ -4,6 +4,8 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.Work;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -19,16 +21,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class ActionUnits {
 
     private final UnitsOfWork units;
-    private final Supplier<Optional<PlatformTransactionManager>> defaultManager;
+    private final OrmSupport orm;
 
-    /**
-     * Creates an instance for one participant.
-     *
-     * @param defaultManager begins a unit for an initiating method that has no local transaction
-     */
-    public ActionUnits(UnitsOfWork units, Supplier<Optional<PlatformTransactionManager>> defaultManager) {
+    /** Creates an instance for one service. */
+    public ActionUnits(UnitsOfWork units, OrmSupport orm) {
         this.units = units;
-        this.defaultManager = defaultManager;
+        this.orm = orm;
     }
 
     /** A running unit of work whose branch holds the key of its row (F2). */
@@ -45,34 +43,105 @@ public final class ActionUnits {
             return unit.branch().transaction();
         }
 
+        /** Returns the ID of the participant in whose branch the unit works. */
+        public String participant() {
+            return unit.owner().participant();
+        }
+
+        /** Returns whether the unit works in the database of the service's main participant. */
+        public boolean isInMainDatabase() {
+            return units.participants().main().orElse(null) == unit.owner();
+        }
+
         /** Returns the unit's access to its branch. */
         public BranchAccess access() {
             return unit.access();
         }
 
-        /** Makes a call on this thread, outside both the local and the distributed transaction. */
+        /** Makes a call on this thread, outside all local transactions and the distributed transaction. */
         public @Nullable Object callOutside(Supplier<@Nullable Object> call) {
-            TransactionStatus suspension = unit.manager()
-                    .getTransaction(new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED));
-            Scope withoutUnit = units.suspend();
-            Scope withoutContext = TransactionContext.suspend();
+            return suspending(units.all().iterator(), call);
+        }
+    }
+
+    private @Nullable Object suspending(Iterator<UnitOfWork> open, Supplier<@Nullable Object> call) {
+        if (open.hasNext()) {
+            PlatformTransactionManager manager = open.next().manager();
+            TransactionStatus suspension = manager.getTransaction(
+                    new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED));
             try {
-                return call.get();
+                return suspending(open, call);
             } finally {
-                withoutContext.close();
-                withoutUnit.close();
-                unit.manager().commit(suspension);
+                manager.commit(suspension);
             }
+        }
+        Scope withoutUnit = units.suspend();
+        Scope withoutContext = TransactionContext.suspend();
+        try {
+            return call.get();
+        } finally {
+            withoutContext.close();
+            withoutUnit.close();
         }
     }
 
     /**
-     * Runs the work in this thread's unit, or in a new one if an initiating method has none.
+     * Runs the work in this thread's unit, or in a new one of the main participant if an initiating method has none.
      *
      * @param action the action's name, for messages
      * @throws IllegalTransactionStateException if the work could not be part of a writing branch
      */
     public @Nullable Object inWritingUnit(String action, Function<WritingUnit, @Nullable Object> work) {
+        requireWritingContext(action);
+        return units.isBetweenUnits()
+                ? inNewUnit(action, units.participants().main().orElseThrow(), work)
+                : work.apply(writingUnit(action, units.active()));
+    }
+
+    /**
+     * Runs the work once for each participant that may have changed data in this transaction, or for the main
+     * participant if none has. Unlike {@link #inWritingUnit}, this also works in a request outside {@code @Branch}.
+     */
+    public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
+        if (units.isIndependent()) {
+            for (WritingUnit unit : reachableUnits()) {
+                Object unused = work.apply(unit);
+            }
+            return;
+        }
+        TransactionContext context = requireWritingContext(action);
+        List<BranchWork> all = units.participants().all();
+        List<BranchWork> changed = all.stream()
+                .filter(participant -> participant.hasChanges(context))
+                .toList();
+        Scope entered = units.enterMethod(context);
+        try {
+            for (BranchWork participant : changed.isEmpty() ? all.subList(0, 1) : changed) {
+                Optional<UnitOfWork> open = units.activeUnitOf(participant);
+                Object unused =
+                        open.isPresent() ? work.apply(writingUnit(action, open)) : inNewUnit(action, participant, work);
+            }
+        } finally {
+            entered.close();
+        }
+    }
+
+    /** Returns whether this thread's changes may belong to a distributed transaction. */
+    public boolean isInDistributedTransaction() {
+        return TransactionContext.current() != null
+                && (!units.isIndependent() || !reachableUnits().isEmpty());
+    }
+
+    /** Spring suspends only the manager that independent work names, so that work can still change other branches. */
+    private List<WritingUnit> reachableUnits() {
+        return units.all().stream()
+                .filter(unit -> unit.access().isUsedByCurrentTransaction()
+                        && unit.owner().hasChanges(unit.context()))
+                .map(WritingUnit::new)
+                .toList();
+    }
+
+    private TransactionContext requireWritingContext(String action) {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
             throw rejection(
@@ -96,11 +165,11 @@ public final class ActionUnits {
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw rejection(action, "in a read-only transaction", "Remove readOnly = true from its callers.");
         }
-        return units.isBetweenUnits() ? inNewUnit(action, work) : work.apply(activeUnit(action));
+        return context;
     }
 
-    private WritingUnit activeUnit(String action) {
-        return units.active()
+    private WritingUnit writingUnit(String action, Optional<UnitOfWork> candidate) {
+        return candidate
                 .filter(unit -> unit.hasStarted() && !unit.isCompleted())
                 .filter(unit -> unit.branch().work().filter(Work::writing).isPresent())
                 .map(WritingUnit::new)
@@ -109,18 +178,24 @@ public final class ActionUnits {
     }
 
     /** The unit commits even if the work throws, so that the caller decides whether that aborts the transaction. */
-    private @Nullable Object inNewUnit(String action, Function<WritingUnit, @Nullable Object> work) {
-        PlatformTransactionManager manager = defaultManager
-                .get()
+    private @Nullable Object inNewUnit(
+            String action, BranchWork participant, Function<WritingUnit, @Nullable Object> work) {
+        PlatformTransactionManager manager = participant
+                .manager()
                 .orElseThrow(() -> rejection(
                         action,
                         "without a default transaction manager",
                         "Run it in a @Transactional method that names the manager of the participant's database."));
-        TransactionStatus status = manager.getTransaction(TransactionDefinition.withDefaults());
+        Scope suspended = RequestResources.suspend(manager, orm);
         try {
-            return work.apply(activeUnit(action));
+            TransactionStatus status = manager.getTransaction(TransactionDefinition.withDefaults());
+            try {
+                return work.apply(writingUnit(action, units.active()));
+            } finally {
+                manager.commit(status);
+            }
         } finally {
-            manager.commit(status);
+            suspended.close();
         }
     }
 

@@ -46,15 +46,16 @@ public final class BranchInterceptor implements MethodInterceptor {
             requireLocal(method);
             return method.invokeLocally(invocation);
         }
-        BranchWork branchWork = units.branchWork()
+        BranchWork branchWork = units.participants()
+                .of(method.manager())
                 .orElseThrow(() -> new WorkOutsideBranchException(
                         method.name() + " is annotated with @Branch, but this service has no participant ID. Set"
                                 + " assent.participant.id."));
         units.endCompletedUnit();
-        if (units.active().isPresent()) {
+        if (units.activeUnitOf(branchWork).isPresent()) {
             return method.invoke(invocation, () -> {});
         }
-        checkCallSite(units, context, method);
+        checkCallSite(units, context, method, branchWork);
         TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
         try {
             return invokeInUnit(invocation, method, context, branchWork);
@@ -75,13 +76,16 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
-    private static void checkCallSite(UnitsOfWork units, TransactionContext context, BranchMethod method) {
+    private static void checkCallSite(
+            UnitsOfWork units, TransactionContext context, BranchMethod method, BranchWork branchWork) {
         if (!units.mayWork(context)) {
             throw new WorkOutsideBranchException(method.name()
                     + " was called on another thread. The transaction is propagated to other threads, but its"
                     + " branch is not. Call the method on the thread that handles the request.");
         }
-        if (units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive()) {
+        boolean inOtherBranch = units.isInUnit() && units.unitOf(branchWork).isEmpty();
+        if (!inOtherBranch
+                && (units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive())) {
             throw new IllegalTransactionStateException(method.name()
                     + " is annotated with @Branch and was called inside a local transaction, whose changes"
                     + " would commit outside the branch. Remove @Transactional from its callers.");

@@ -37,15 +37,21 @@ public final class BranchListener implements TransactionExecutionListener {
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (beforeDefinitionIsKnown(transaction)) {
-            beginOutsideUnit(transaction);
+        if (!beforeDefinitionIsKnown(transaction)) {
+            return;
         }
+        if (units.current().isPresent() && !transaction.isReadOnly()) {
+            throw new WorkOutsideBranchException("The transaction manager \"" + name
+                    + "\" is final or a proxy, so the SDK cannot tell whether its transaction is meant to join the"
+                    + " enclosing branch of another database. Annotate the method with @Branch(\"" + name + "\").");
+        }
+        beginUnit(transaction);
     }
 
     /**
      * Handles a transaction whose propagation and isolation level do not affect the branch.
      *
-     * @return true if the transaction needs {@link #beginOutsideUnit} instead
+     * @return true if the transaction needs {@link #beginUnit} instead
      */
     boolean beforeDefinitionIsKnown(TransactionExecution transaction) {
         if (transaction.isNested() || units.isInIndependentScope()) {
@@ -53,28 +59,51 @@ public final class BranchListener implements TransactionExecutionListener {
         }
         units.endCompletedUnit();
         UnitOfWork unit = units.current().orElse(null);
-        if (unit != null) {
+        if (unit != null && !isDirectlyInsideOtherParticipant()) {
             beforeBeginWith(unit, transaction);
             return false;
         }
         return TransactionContext.current() != null;
     }
 
+    /** Returns whether the innermost unit belongs to another participant and still has its connection on this thread. */
+    boolean isDirectlyInsideOtherParticipant() {
+        UnitOfWork outer = units.current().orElse(null);
+        return outer != null
+                && units.participants()
+                        .of(manager)
+                        .filter(own -> own != outer.owner())
+                        .isPresent()
+                && outer.access().isUsedByCurrentTransaction();
+    }
+
     /** Begins a unit for a transaction inside a distributed transaction, or rejects it if it would commit by itself. */
-    void beginOutsideUnit(TransactionExecution transaction) {
+    void beginUnit(TransactionExecution transaction) {
         TransactionContext context = TransactionContext.current();
-        if (context == null || transaction.isReadOnly() && !hasBranchWork(context)) {
+        if (context == null) {
             return;
         }
-        BranchWork branchWork = units.isImplicit(context) ? units.branchWork().orElse(null) : null;
+        BranchWork branchWork = units.isImplicit(context) || units.current().isPresent()
+                ? units.participants().of(manager).orElse(null)
+                : null;
+        boolean suspended = branchWork != null && units.unitOf(branchWork).isPresent();
+        if (transaction.isReadOnly() && (branchWork == null || suspended || !branchWork.hasWork(context))) {
+            if (branchWork != null && units.current().isPresent()) {
+                context.idIfBegun().ifPresent(id -> branchWork.rejectIfHeldElsewhere(context, id));
+            }
+            return;
+        }
+        if (suspended) {
+            throw foreignTransaction();
+        }
         if (branchWork != null) {
             requireSynchronization();
             branchWork
                     .begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
                     .startAs(transaction, name);
-        } else if (!transaction.isReadOnly() && !BeanCreation.isInProgress()) {
+        } else if (!BeanCreation.isInProgress()) {
             throw new WorkOutsideBranchException(
-                    units.branchWork().isPresent()
+                    units.participants().main().isPresent()
                             ? "A transaction of \"" + name
                                     + "\" would begin inside a distributed transaction but outside its branch."
                                     + " Annotate the method with @Branch, or make it read-only."
@@ -85,24 +114,21 @@ public final class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    private boolean hasBranchWork(TransactionContext context) {
-        return units.isImplicit(context)
-                && units.branchWork()
-                        .map(branchWork -> branchWork.hasWork(context))
-                        .orElse(false);
-    }
-
     private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
-        boolean foreign = unit.manager() != manager && !transaction.isReadOnly();
-        if (foreign) {
-            throw new WorkOutsideBranchException("A transaction of \"" + name
-                    + "\" inside a branch would commit independently, because the branch uses another transaction"
-                    + " manager. Run it before or after the branch.");
+        if (unit.manager() != manager && !transaction.isReadOnly()) {
+            throw foreignTransaction();
         }
         if (!unit.hasStarted() && !unit.isSuspended()) {
             requireSynchronization();
             unit.startAs(transaction, name);
         }
+    }
+
+    private WorkOutsideBranchException foreignTransaction() {
+        return new WorkOutsideBranchException("A transaction of \"" + name
+                + "\" inside a branch would commit independently, because the branch uses another transaction"
+                + " manager. Run it before or after the branch, or declare its database in"
+                + " assent.participant.databases.");
     }
 
     private void requireSynchronization() {
@@ -127,7 +153,7 @@ public final class BranchListener implements TransactionExecutionListener {
                 boolean unused = unit.access().isUsedByCurrentTransaction();
             }
         } else if (!unit.isAdvised()) {
-            branchWork().end(unit);
+            unit.owner().end(unit);
         }
     }
 
@@ -159,10 +185,6 @@ public final class BranchListener implements TransactionExecutionListener {
         return units.current().filter(unit -> unit.runsAs(transaction)).orElse(null);
     }
 
-    private BranchWork branchWork() {
-        return units.branchWork().orElseThrow(() -> new IllegalStateException("A unit of work requires a participant"));
-    }
-
     /** Tracks the life cycle of the unit's own Spring transaction. */
     private final class UnitSynchronization implements TransactionSynchronization {
 
@@ -179,6 +201,10 @@ public final class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void resume() {
+            units.current()
+                    .filter(inner -> inner != unit && inner.isCompleted())
+                    .ifPresent(inner -> inner.owner().releaseRequestConnection(inner.manager()));
+            units.endCompletedUnit();
             unit.setSuspended(false);
         }
 
@@ -186,7 +212,7 @@ public final class BranchListener implements TransactionExecutionListener {
         public void beforeCommit(boolean readOnly) {
             ForeignResources.rejectIfPresent(unit);
             if (!unit.isAdvised()) {
-                branchWork().requireBranchConnection(unit);
+                unit.owner().requireBranchConnection(unit);
             }
         }
 

@@ -22,6 +22,7 @@ import java.util.concurrent.ScheduledFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
@@ -31,7 +32,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  * <p>It scans the resource for prepared branches at startup and periodically. It then polls the coordinators for the
  * outcome of each in-doubt branch, because a prepared branch never decides on its own.
  */
-public final class BranchRecovery implements SmartLifecycle {
+public final class BranchRecovery implements SmartLifecycle, DisposableBean {
 
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
@@ -231,6 +232,12 @@ public final class BranchRecovery implements SmartLifecycle {
         running = false;
         scheduler.shutdown();
         tasks.stop();
+    }
+
+    /** Recovery may begin before startup has finished, so it must also stop if startup fails. */
+    @Override
+    public void destroy() {
+        stop();
     }
 
     @Override

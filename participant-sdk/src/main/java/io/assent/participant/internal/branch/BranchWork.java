@@ -4,7 +4,6 @@ import io.assent.participant.BranchMember;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.LiveMember;
 import io.assent.participant.ReceivedCall;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.protocol.AbortReason;
@@ -18,12 +17,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
@@ -37,33 +37,25 @@ public final class BranchWork {
     private final UnitsOfWork units;
     private final ParticipantIdentity identity;
     private final Incarnations incarnations;
-    private final String dataSource;
-    private final Function<ResourceBranch, BranchAccess> access;
+    private final ResourceBinding binding;
 
     /** The failed attempt of each request that may still retry it. An entry is removed before the response is sent. */
     private final Map<TransactionContext, FailedAttempt> failedAttempts = new ConcurrentHashMap<>();
 
     private final List<Runnable> afterWork = new CopyOnWriteArrayList<>();
 
-    /**
-     * Creates an instance for one participant.
-     *
-     * @param dataSource the name of the participant's data source, for messages
-     * @param access creates a unit's access to its branch
-     */
+    /** Creates an instance for one participant. */
     public BranchWork(
             Branches branches,
             UnitsOfWork units,
             ParticipantIdentity identity,
             Incarnations incarnations,
-            String dataSource,
-            Function<ResourceBranch, BranchAccess> access) {
-        this.access = access;
+            ResourceBinding binding) {
         this.branches = branches;
         this.units = units;
         this.identity = identity;
         this.incarnations = incarnations;
-        this.dataSource = dataSource;
+        this.binding = binding;
     }
 
     /** Registers an action to run after each unit of work, and again once the outcome of its branch is known. */
@@ -73,6 +65,18 @@ public final class BranchWork {
 
     String participant() {
         return identity.participant();
+    }
+
+    /** Returns the transaction manager of the participant's database, if it is known. */
+    Optional<PlatformTransactionManager> manager() {
+        return binding.manager().get();
+    }
+
+    /** Returns whether this is the participant's transaction manager, or the target of its proxy. */
+    boolean isManagedBy(PlatformTransactionManager candidate) {
+        return manager()
+                .filter(own -> own == candidate || AopProxyUtils.getSingletonTarget(own) == candidate)
+                .isPresent();
     }
 
     /** Takes a lease for reading the work that this transaction has done here, if there is any. */
@@ -104,8 +108,17 @@ public final class BranchWork {
                 .isPresent();
     }
 
+    /** Returns whether this instance holds a branch that may have changed data in the transaction. */
+    boolean hasChanges(TransactionContext context) {
+        return context.idIfBegun()
+                .flatMap(branches::find)
+                .flatMap(LiveBranch::work)
+                .filter(Work::writing)
+                .isPresent();
+    }
+
     /**
-     * Begins a unit of work on this thread.
+     * Begins a unit of work on this thread, which may be inside a unit of another participant.
      *
      * @param manager the transaction manager that runs the unit's Spring transaction
      * @param isolation the isolation level of the branch, which applies only to its first unit
@@ -113,10 +126,13 @@ public final class BranchWork {
      */
     UnitOfWork begin(
             TransactionContext context, PlatformTransactionManager manager, boolean readOnly, Isolation isolation) {
-        if (!units.mayWork(context) || units.current().isPresent()) {
+        if (!units.mayWork(context) || units.unitOf(this).isPresent()) {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
         identity.requireReachable();
+        if (units.current().isPresent()) {
+            releaseRequestConnection(manager);
+        }
         failUnretriedAttempt(context);
         TransactionId transaction = context.id();
         Optional<BranchMember> previous = ownMember(context);
@@ -129,17 +145,43 @@ public final class BranchWork {
             unit = branches.begin(
                     transaction,
                     terms,
-                    (branch, resource) -> new UnitOfWork(context, manager, branch, resource, access.apply(resource)));
+                    (branch, resource) -> new UnitOfWork(
+                            this,
+                            context,
+                            manager,
+                            branch,
+                            resource,
+                            binding.access().apply(resource)));
         } catch (BranchRefusedException e) {
             if (e.type() == ProblemType.NOT_READY) {
                 reportRejection(context, previous);
             }
             throw e;
         }
+        if (units.participants().all().size() > 1) {
+            unit.setEnclosingResources(resourcesInTransactions());
+        }
         units.begun(unit);
         context.workBegan(identity.participant());
         report(context, unit, previous);
         return unit;
+    }
+
+    /** Returns the resources, such as persistence contexts, of the participants that are in a local transaction. */
+    private List<Object> resourcesInTransactions() {
+        return units.participants().all().stream()
+                .flatMap(participant -> participant.manager().map(RequestResources::boundTo).stream())
+                .filter(resource ->
+                        resource instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction())
+                .toList();
+    }
+
+    /** Makes the request's persistence context give its connection back, before and after a nested unit uses it. */
+    void releaseRequestConnection(PlatformTransactionManager manager) {
+        Object resource = RequestResources.boundTo(manager);
+        if (resource != null) {
+            binding.orm().get().releaseConnection(resource);
+        }
     }
 
     private void checkCanBegin(TransactionContext context, TransactionId transaction, Optional<BranchMember> previous) {
@@ -165,7 +207,8 @@ public final class BranchWork {
         }
     }
 
-    private void rejectIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
+    /** Rejects the call if the caller knows that another instance holds the participant's branch. */
+    void rejectIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
         String holder = context.receivedCall()
                 .flatMap(call -> call.live(identity.participant()))
                 .map(LiveMember::endpoint)
@@ -220,11 +263,12 @@ public final class BranchWork {
      */
     void requireBranchConnection(UnitOfWork unit) {
         if (!unit.access().isUsedByCurrentTransaction()) {
-            throw new WorkOutsideBranchException("The transaction manager \"" + unit.managerName()
-                    + "\" does not use the data source \"" + dataSource + "\" of participant \""
-                    + identity.participant()
-                    + "\". Specify the right one in @Branch(transactionManager = ...) or @Transactional. If"
-                    + " Hibernate uses a database per tenant, only the participant's database can take part.");
+            throw new WorkOutsideBranchException(
+                    "The transaction manager \"" + unit.managerName()
+                            + "\" does not use the data source \"" + binding.dataSource() + "\" of participant \""
+                            + identity.participant()
+                            + "\". Specify the right one in @Branch(transactionManager = ...) or @Transactional, or declare"
+                            + " its database in assent.participant.databases. If Hibernate uses a database per tenant, only the participant's database can take part.");
         }
     }
 
@@ -236,7 +280,7 @@ public final class BranchWork {
     boolean end(UnitOfWork unit) {
         TransactionContext context = unit.context();
         units.ended(unit);
-        if (!units.isReading()) {
+        if (!units.isReading(this)) {
             context.workEnded(identity.participant());
         }
         if (!afterWork.isEmpty()) {

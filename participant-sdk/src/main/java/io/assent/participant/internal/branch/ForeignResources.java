@@ -27,7 +27,9 @@ final class ForeignResources {
                 TransactionSynchronizationManager.getResourceMap().entrySet()) {
             boolean synchronizedWithTransaction =
                     bound.getValue() instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
-            boolean belongsToBranch = bound.getKey() == own || bound.getKey() instanceof DataSource;
+            boolean belongsToBranch = bound.getKey() == own
+                    || bound.getKey() instanceof DataSource
+                    || unit.enclosingResources().contains(bound.getValue());
             if (synchronizedWithTransaction
                     && !belongsToBranch
                     && !ALLOWED_HOLDERS.contains(bound.getValue().getClass().getName())) {

@@ -26,8 +26,15 @@ public final class OutsideWorkErrors {
     public WorkOutsideBranchException ofOtherDatabase(String dataSource) {
         return new WorkOutsideBranchException("The data source \"" + dataSource
                 + "\" does not belong to this service's participant, so its changes would not be part of the"
-                + " transaction. Use it before or after the branch, or in a method with @Transactional(propagation ="
-                + " NOT_SUPPORTED).");
+                + " transaction. Declare it in assent.participant.databases, or use it before or after the branch, or in"
+                + " a method with @Transactional(propagation = NOT_SUPPORTED).");
+    }
+
+    /** Returns the error for using one participant's data source in the unit of another. */
+    public WorkOutsideBranchException ofOtherParticipant(String dataSource, String participant) {
+        return new WorkOutsideBranchException("The data source \"" + dataSource + "\" of participant \"" + participant
+                + "\" was used in the branch of another database. Move that work to a method of another bean, and"
+                + " name the data source's own transaction manager in its @Transactional annotation.");
     }
 
     /**
@@ -50,7 +57,7 @@ public final class OutsideWorkErrors {
     }
 
     private String remedy(@Nullable TransactionContext context, String dataSource, boolean participantDataSource) {
-        if (units.branchWork().isEmpty()) {
+        if (units.participants().main().isEmpty()) {
             return "this service has no participant ID. Set assent.participant.id, and annotate the method with"
                     + " @Transactional, or with @Branch if another service began the transaction";
         }

@@ -12,23 +12,23 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** The {@link LocalBranches} of a service that is a participant. */
 public final class OwnBranches implements LocalBranches {
 
-    private final BranchWork branchWork;
+    private final OwnParticipants participants;
     private final UnitsOfWork units;
     private final ObjectProvider<PlatformTransactionManager> manager;
     private final OrmSupport orm;
 
     /**
-     * Creates an instance for the service's participant.
+     * Creates an instance for the service's participants.
      *
      * @param manager provides the transaction manager whose request-scoped resources are suspended
      */
     public OwnBranches(
-            BranchWork branchWork,
+            OwnParticipants participants,
             UnitsOfWork units,
             ObjectProvider<PlatformTransactionManager> manager,
             OrmSupport orm) {
         this.orm = orm;
-        this.branchWork = branchWork;
+        this.participants = participants;
         this.units = units;
         this.manager = manager;
     }
@@ -63,11 +63,13 @@ public final class OwnBranches implements LocalBranches {
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
-        return branchWork.prepareOwn(context).stream().toList();
+        return participants.all().stream()
+                .flatMap(participant -> participant.prepareOwn(context).stream())
+                .toList();
     }
 
     @Override
     public void rollBack(TransactionContext context) {
-        branchWork.rollBackOwn(context);
+        participants.all().forEach(participant -> participant.rollBackOwn(context));
     }
 }

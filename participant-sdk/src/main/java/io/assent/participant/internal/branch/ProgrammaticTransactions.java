@@ -106,10 +106,13 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
             return;
         }
         BEGINNING.remove();
-        if (applies(definition, TransactionDefinition.PROPAGATION_REQUIRES_NEW)) {
+        boolean nested = units.current().isPresent();
+        if (nested
+                ? definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW
+                : isTemplate(definition, TransactionDefinition.PROPAGATION_REQUIRES_NEW) && units.isBetweenUnits()) {
             independent.put(transaction, units.enterIndependentScope());
         } else {
-            beginOutsideUnit(status, definition);
+            beginUnit(status, definition, nested);
         }
         try {
             doBegin.run();
@@ -119,12 +122,13 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         }
     }
 
-    private void beginOutsideUnit(TransactionExecution transaction, TransactionDefinition definition) {
-        Scope isolation = definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
+    /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
+    private void beginUnit(TransactionExecution transaction, TransactionDefinition definition, boolean nested) {
+        Scope isolation = !nested && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
                 ? () -> {}
                 : units.requestIsolation(SpringTransactions.isolationOf(definition));
         try {
-            listener.beginOutsideUnit(transaction);
+            listener.beginUnit(transaction);
         } finally {
             isolation.close();
         }
@@ -133,7 +137,8 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     private void synchronize(DefaultTransactionStatus status, TransactionDefinition definition, ThrowingCall prepare)
             throws Throwable {
         prepare.run();
-        if (!applies(definition, TransactionDefinition.PROPAGATION_NOT_SUPPORTED)) {
+        if (!isTemplate(definition, TransactionDefinition.PROPAGATION_NOT_SUPPORTED)
+                || !units.isBetweenUnits() && !(units.isInUnit() && listener.isDirectlyInsideOtherParticipant())) {
             return;
         }
         if (!status.isNewSynchronization()) {
@@ -159,10 +164,9 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     /** Spring's advice passes the attributes of an annotated method as a {@link DelegatingTransactionAttribute}. */
-    private boolean applies(TransactionDefinition definition, int propagation) {
+    private static boolean isTemplate(TransactionDefinition definition, int propagation) {
         return definition.getPropagationBehavior() == propagation
-                && !(definition instanceof DelegatingTransactionAttribute)
-                && units.isBetweenUnits();
+                && !(definition instanceof DelegatingTransactionAttribute);
     }
 
     private void endIndependence(Object transaction) {

@@ -19,8 +19,12 @@ final class RequestResources {
 
     /** Returns the resource that the manager would find, or null if there is none or a transaction is using it. */
     static @Nullable Object find(@Nullable PlatformTransactionManager manager) {
-        return !TransactionSynchronizationManager.isActualTransactionActive()
-                        && manager instanceof ResourceTransactionManager resources
+        return TransactionSynchronizationManager.isActualTransactionActive() ? null : boundTo(manager);
+    }
+
+    /** Returns the resource that the manager would find, or null if there is none. */
+    static @Nullable Object boundTo(@Nullable PlatformTransactionManager manager) {
+        return manager instanceof ResourceTransactionManager resources
                 ? TransactionSynchronizationManager.getResource(resources.getResourceFactory())
                 : null;
     }

@@ -61,7 +61,7 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
                         + " transaction, before the initiating method returns.";
             }
             return "another service decides this transaction and no local transaction is active. "
-                    + (units.branchWork().isPresent()
+                    + (units.participants().main().isPresent()
                             ? "Publish it in a method with @Transactional or @Branch."
                             : "A service without assent.participant.id never learns the outcome. Publish the event in"
                                     + " the initiating service, or set the ID and publish it in a method with @Branch.");

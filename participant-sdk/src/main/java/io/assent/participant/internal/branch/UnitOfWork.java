@@ -20,12 +20,14 @@ final class UnitOfWork implements LiveBranch.Unit {
     /** The maximum length of a failure description, since one message may contain many of them. */
     private static final int MAX_REASON_LENGTH = 500;
 
+    private final BranchWork owner;
     private final TransactionContext context;
     private final LiveBranch branch;
     private final PlatformTransactionManager manager;
     private final ResourceBranch resource;
     private final BranchAccess access;
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
+    private List<Object> enclosingResources = List.of();
     private @Nullable TransactionExecution execution;
     private String managerName = "";
     private boolean suspended;
@@ -33,19 +35,27 @@ final class UnitOfWork implements LiveBranch.Unit {
     private boolean completed;
     private boolean locallyCommitted;
     private boolean undone;
+    private boolean overlapped;
     private @Nullable String failure;
 
     UnitOfWork(
+            BranchWork owner,
             TransactionContext context,
             PlatformTransactionManager manager,
             LiveBranch branch,
             ResourceBranch resource,
             BranchAccess access) {
+        this.owner = owner;
         this.context = context;
         this.branch = branch;
         this.manager = manager;
         this.resource = resource;
         this.access = access;
+    }
+
+    /** Returns the participant in whose branch the unit works. */
+    BranchWork owner() {
+        return owner;
     }
 
     TransactionContext context() {
@@ -63,6 +73,15 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     BranchAccess access() {
         return access;
+    }
+
+    /** Returns the resources of other participants whose transactions were already open when this unit began. */
+    List<Object> enclosingResources() {
+        return enclosingResources;
+    }
+
+    void setEnclosingResources(List<Object> resources) {
+        enclosingResources = resources;
     }
 
     /** Returns whether Spring has suspended the unit, so that the current work is not part of the branch. */
@@ -124,9 +143,14 @@ final class UnitOfWork implements LiveBranch.Unit {
         return completed;
     }
 
+    /** Records that the unit's method can change another participant's branch, which its savepoint cannot undo. */
+    void overlapsOtherUnit() {
+        overlapped = true;
+    }
+
     /** Undoes the work of a failed attempt, and returns whether the branch can take another one. */
     boolean undo() {
-        undone = !locallyCommitted && access.undoAttempt();
+        undone = !locallyCommitted && !overlapped && access.undoAttempt();
         return undone;
     }
 

@@ -2,8 +2,12 @@ package io.assent.participant.internal.branch;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -25,8 +29,10 @@ public final class UnitsOfWork {
         private final TransactionContext context;
         private final boolean implicit;
         private final BooleanSupplier responseCommitted;
-        private final List<BranchRead> reads = new ArrayList<>();
-        private @Nullable UnitOfWork unit;
+        private final Map<BranchRead, BranchWork> reads = new LinkedHashMap<>();
+
+        /** The units that have begun, innermost first. Each belongs to a different participant. */
+        private final Deque<UnitOfWork> units = new ArrayDeque<>(2);
 
         /** The isolation level of the {@code @Transactional} method that is being called. */
         private Isolation isolation = Isolation.DEFAULT;
@@ -52,20 +58,15 @@ public final class UnitsOfWork {
 
     private static final ThreadLocal<@Nullable IndependentScope> INDEPENDENT_SCOPE = new ThreadLocal<>();
 
-    private final Supplier<Optional<BranchWork>> branchWork;
+    private final Supplier<OwnParticipants> participants;
 
-    /**
-     * Creates an instance for one service.
-     *
-     * @param branchWork supplies the component that begins and ends units, or empty without a participant id
-     */
-    public UnitsOfWork(Supplier<Optional<BranchWork>> branchWork) {
-        this.branchWork = branchWork;
+    /** Creates an instance for one service. */
+    public UnitsOfWork(Supplier<OwnParticipants> participants) {
+        this.participants = participants;
     }
 
-    /** Returns the component that begins and ends units, or empty if the service has no participant id. */
-    Optional<BranchWork> branchWork() {
-        return branchWork.get();
+    OwnParticipants participants() {
+        return participants.get();
     }
 
     /**
@@ -91,7 +92,7 @@ public final class UnitsOfWork {
 
     private Scope enter(ThreadScope scope) {
         ThreadScope before = THREAD_SCOPE.get();
-        if (before != null && before.unit != null) {
+        if (before != null && !before.units.isEmpty()) {
             if (before.context != scope.context) {
                 throw new IllegalTransactionStateException(
                         "A distributed transaction cannot begin inside a local transaction of another distributed"
@@ -103,7 +104,7 @@ public final class UnitsOfWork {
         return () -> {
             try {
                 endCompletedUnit();
-                List.copyOf(scope.reads).forEach(BranchRead::close);
+                List.copyOf(scope.reads.keySet()).forEach(BranchRead::close);
             } finally {
                 restore(before);
             }
@@ -121,47 +122,55 @@ public final class UnitsOfWork {
     void endCompletedUnit() {
         current()
                 .filter(unit -> unit.isCompleted() && !unit.isAdvised())
-                .ifPresent(unit -> branchWork().orElseThrow().end(unit));
+                .ifPresent(unit -> unit.owner().end(unit));
     }
 
-    /** Returns the access of the unit to which work on this thread belongs now. */
-    public Optional<BranchAccess> activeAccess() {
-        return isInIndependentScope() ? Optional.empty() : active().map(UnitOfWork::access);
+    /** Returns whether work on this thread belongs to a unit now. */
+    public boolean isInUnit() {
+        return !isInIndependentScope() && active().isPresent();
+    }
+
+    /** Returns the access of the participant's unit, if work on this thread belongs to that unit or to one inside it. */
+    public Optional<BranchAccess> activeAccess(String participant) {
+        return isInUnit()
+                ? participants().named(participant).flatMap(this::activeUnitOf).map(UnitOfWork::access)
+                : Optional.empty();
     }
 
     /**
-     * Takes a lease for queries outside a unit of work, if the thread's transaction has work in the branch here.
+     * Takes a lease for queries outside a unit of work, if the thread's transaction has work in the participant's
+     * branch here.
      *
      * @throws io.assent.participant.BranchRefusedException if there is such work and this instance cannot read it
      */
-    public Optional<BranchRead> beginRead() {
+    public Optional<BranchRead> beginRead(String participant) {
         ThreadScope scope = THREAD_SCOPE.get();
         if (scope == null
-                || scope.unit != null
+                || !scope.units.isEmpty()
                 || scope.context != TransactionContext.current()
                 || isInIndependentScope()) {
             return Optional.empty();
         }
-        BranchWork work = branchWork().orElse(null);
+        BranchWork work = participants().named(participant).orElse(null);
         BranchRead read = work == null ? null : work.beginRead(scope.context).orElse(null);
         if (work == null || read == null) {
             return Optional.empty();
         }
-        scope.reads.add(read);
-        scope.context.workBegan(work.participant());
+        scope.reads.put(read, work);
+        scope.context.workBegan(participant);
         read.onClose(() -> {
             scope.reads.remove(read);
-            if (scope.reads.isEmpty() && scope.unit == null) {
-                scope.context.workEnded(work.participant());
+            if (!scope.reads.containsValue(work) && scope.units.stream().noneMatch(unit -> unit.owner() == work)) {
+                scope.context.workEnded(participant);
             }
         });
         return Optional.of(read);
     }
 
-    /** Returns whether this thread holds a lease for reading. */
-    boolean isReading() {
+    /** Returns whether this thread holds a lease for reading the participant's branch. */
+    boolean isReading(BranchWork participant) {
         ThreadScope scope = THREAD_SCOPE.get();
-        return scope != null && !scope.reads.isEmpty();
+        return scope != null && scope.reads.containsValue(participant);
     }
 
     /** Makes units that begin within the scope open their branch with this isolation level. */
@@ -201,15 +210,40 @@ public final class UnitsOfWork {
         }
     }
 
-    /** Returns the unit that has begun on this thread, even if it is suspended. */
+    /** Returns the innermost unit that has begun on this thread, even if it is suspended. */
     Optional<UnitOfWork> current() {
         ThreadScope scope = THREAD_SCOPE.get();
-        return scope == null ? Optional.empty() : Optional.ofNullable(scope.unit);
+        return scope == null ? Optional.empty() : Optional.ofNullable(scope.units.peek());
     }
 
     /** Returns this thread's unit, unless it is suspended. */
     Optional<UnitOfWork> active() {
         return current().filter(unit -> !unit.isSuspended());
+    }
+
+    /** Returns all units that have begun on this thread, innermost first. */
+    Collection<UnitOfWork> all() {
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope == null ? List.of() : scope.units;
+    }
+
+    /** Returns the participant's unit on this thread, even if it is suspended. */
+    Optional<UnitOfWork> unitOf(BranchWork participant) {
+        for (UnitOfWork unit : all()) {
+            if (unit.owner() == participant) {
+                return Optional.of(unit);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the participant's unit if it is the active one or encloses that. Spring suspends the callbacks of an
+     * enclosing unit, but its connection stays bound to the thread.
+     */
+    Optional<UnitOfWork> activeUnitOf(BranchWork participant) {
+        return active().flatMap(innermost -> unitOf(participant)
+                .filter(unit -> unit == innermost || unit.access().isUsedByCurrentTransaction()));
     }
 
     /** Marks this thread's work as independent of the transaction's outcome until the scope is closed. */
@@ -267,20 +301,23 @@ public final class UnitsOfWork {
     /** Binds a unit that has begun to this thread. */
     void begun(UnitOfWork unit) {
         ThreadScope scope = THREAD_SCOPE.get();
-        if (scope == null || scope.context != unit.context() || scope.unit != null) {
+        if (scope == null || scope.context != unit.context()) {
             throw new IllegalStateException(
                     "A unit of work of " + unit.context().idIfBegun() + " cannot begin on this thread");
         }
-        scope.unit = unit;
+        scope.units.push(unit);
+        if (scope.units.size() > 1) {
+            scope.units.forEach(UnitOfWork::overlapsOtherUnit);
+        }
     }
 
     /** Unbinds a unit that has ended from this thread. */
     void ended(UnitOfWork unit) {
         ThreadScope scope = THREAD_SCOPE.get();
-        if (scope == null || scope.unit != unit) {
+        if (scope == null || scope.units.peek() != unit) {
             throw new IllegalStateException(
                     "A unit of work of " + unit.context().idIfBegun() + " is not running on this thread");
         }
-        scope.unit = null;
+        scope.units.pop();
     }
 }

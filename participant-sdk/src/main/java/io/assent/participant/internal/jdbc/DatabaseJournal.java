@@ -11,9 +11,15 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 
@@ -35,6 +41,7 @@ final class DatabaseJournal implements ActionJournal {
 
     private final Dialect dialect;
     private final FactStore facts;
+    private final DatabaseLedger ledger;
     private final LocalTransactions transactions;
     private final String intents;
     private final String results;
@@ -45,9 +52,11 @@ final class DatabaseJournal implements ActionJournal {
      *
      * @param dataSource provides connections that belong to no branch
      */
-    DatabaseJournal(DataSource dataSource, Dialect dialect, DatabaseTraits traits, FactStore facts) {
+    DatabaseJournal(
+            DataSource dataSource, Dialect dialect, DatabaseTraits traits, FactStore facts, DatabaseLedger ledger) {
         this.dialect = dialect;
         this.facts = facts;
+        this.ledger = ledger;
         this.transactions = new LocalTransactions(dataSource, dialect);
         this.intents = traits.tablePrefix() + "assent_action";
         this.results = traits.tablePrefix() + "assent_action_result";
@@ -56,10 +65,10 @@ final class DatabaseJournal implements ActionJournal {
     }
 
     @Override
-    public void writeIntent(BranchAccess branch, Intent intent) {
+    public void writeIntent(BranchAccess branch, Intent intent, @Nullable String lockKey) {
         String insert = "INSERT INTO " + intents
-                + " (transaction_id, action_id, handler_name, argument_json, created_at, next_attempt_at)"
-                + " VALUES (?, ?, ?, ?, " + NUMBER + ", " + NUMBER + ")";
+                + " (transaction_id, action_id, handler_name, argument_json, created_at, next_attempt_at, lock_key)"
+                + " VALUES (?, ?, ?, ?, " + NUMBER + ", " + NUMBER + ", NULLIF(?, ''))";
         try (Connection connection = ((BranchSession) branch).open(null)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
         } catch (SQLException e) {
@@ -75,9 +84,33 @@ final class DatabaseJournal implements ActionJournal {
                     intent.handler(),
                     intent.argument(),
                     millis(intent.createdAt()),
-                    millis(intent.nextAttemptAt()));
+                    millis(intent.nextAttemptAt()),
+                    Objects.requireNonNullElse(lockKey, ""));
             return true;
         });
+    }
+
+    @Override
+    public Optional<TransactionId> holderOf(String lockKey) {
+        String query = "SELECT transaction_id FROM " + intents + " WHERE lock_key = ?";
+        return read(connection -> Sql.text(connection, query, lockKey)).map(TransactionId::parse);
+    }
+
+    @Override
+    public Set<UUID> idsOf(String handler) {
+        String query = "SELECT action_id FROM " + intents + " WHERE handler_name = ?";
+        return read(connection -> Sql.column(connection, 0, query, handler)).stream()
+                .map(UUID::fromString)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public String sharedValue(String name, Supplier<String> initial) {
+        try {
+            return ledger.computeIfAbsent(name, initial);
+        } catch (SQLException e) {
+            throw failure("store \"" + name + "\" in assent_meta", e);
+        }
     }
 
     @Override
@@ -226,6 +259,12 @@ final class DatabaseJournal implements ActionJournal {
         try {
             return transactions.run(work);
         } catch (SQLException e) {
+            // InnoDB also reports a deadlock (class 40) when several inserts wait for a key that is being deleted.
+            if (dialect.isDuplicateKey(e)
+                    || dialect.isLockTimeout(e)
+                    || String.valueOf(e.getSQLState()).startsWith("40")) {
+                throw new ConcurrencyFailureException("Failed to " + operation + ": " + e.getMessage(), e);
+            }
             throw failure(operation, e);
         }
     }

@@ -8,8 +8,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -55,15 +57,25 @@ final class DatabaseLedger implements Ledger {
     void open() throws SQLException {
         incarnations.addAll(readAll(INCARNATION));
         readAll(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
-        put(PARTICIPANT, participant);
-        String bound = transactions.run(
-                connection -> Sql.text(connection, select, PARTICIPANT).orElse(""));
+        String bound = computeIfAbsent(PARTICIPANT, () -> participant);
         if (!participant.equals(bound)) {
             throw new StartupRefusedException(
                     "The database belongs to participant \"" + bound + "\", not to \"" + participant
                             + "\". A participant ID cannot be changed after the first start.",
                     "Set assent.participant.id=" + bound + ", or use another database.");
         }
+    }
+
+    /** Returns the value of an entry, after inserting the initial one unless another instance is faster. */
+    String computeIfAbsent(String key, Supplier<String> initial) throws SQLException {
+        if (get(key).isEmpty()) {
+            put(key, initial.get());
+        }
+        return get(key).orElse("");
+    }
+
+    private Optional<String> get(String key) throws SQLException {
+        return transactions.run(connection -> Sql.text(connection, select, key));
     }
 
     private List<String> readAll(String kind) throws SQLException {

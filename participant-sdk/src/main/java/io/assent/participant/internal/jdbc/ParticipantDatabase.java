@@ -130,12 +130,12 @@ public final class ParticipantDatabase implements AutoCloseable {
         resource.requireRecovery();
         DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
         ledger.open();
-        dataSource.bindToParticipant(traits);
+        dataSource.bindToParticipant(participant, traits);
         return new Opened(
                 resource,
                 ledger,
                 branch -> BranchSession.forUnit(branch, traits),
-                new DatabaseJournal(pool.spares(), dialect, traits, resource.facts()));
+                new DatabaseJournal(pool.spares(), dialect, traits, resource.facts(), ledger));
     }
 
     /**

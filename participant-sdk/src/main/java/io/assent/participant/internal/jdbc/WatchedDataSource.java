@@ -21,7 +21,7 @@ import org.springframework.util.ClassUtils;
 /**
  * Decides which connection a {@code DataSource} of the application returns.
  *
- * <p>The participant's data source returns the branch's connection inside a unit of work, and also outside of one if
+ * <p>A participant's data source returns the branch's connection inside a unit of work, and also outside of one if
  * the branch has earlier work that a query must see. Any other connection comes from the pool and may only read during
  * a distributed transaction.
  */
@@ -37,7 +37,10 @@ final class WatchedDataSource {
     private final UnitsOfWork units;
     private final OutsideWorkErrors outsideWork;
     private volatile DatabaseGuard guard = DatabaseGuard.NONE;
-    private volatile @Nullable DatabaseTraits participant;
+    private volatile @Nullable Owner owner;
+
+    /** The participant whose data source this is. */
+    private record Owner(String participant, DatabaseTraits traits) {}
 
     private WatchedDataSource(DataSource target, String name, UnitsOfWork units) {
         this.target = target;
@@ -89,8 +92,8 @@ final class WatchedDataSource {
     }
 
     /** Makes this the data source of the participant. */
-    void bindToParticipant(DatabaseTraits traits) {
-        participant = traits;
+    void bindToParticipant(String participant, DatabaseTraits traits) {
+        owner = new Owner(participant, traits);
     }
 
     /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
@@ -107,21 +110,25 @@ final class WatchedDataSource {
 
     /** Returns the error for a statement that changes data outside a unit of work. */
     WorkOutsideBranchException changeOutsideUnit(String sql) {
-        return outsideWork.ofStatement(name, participant != null, sql);
+        return outsideWork.ofStatement(name, owner != null, sql);
     }
 
     private Connection connection(@Nullable Object[] login) throws SQLException {
         ConnectionSource pool = login.length == 0
                 ? target::getConnection
                 : () -> target.getConnection((String) login[0], (String) login[1]);
-        BranchSession session = units.activeAccess().orElse(null) instanceof BranchSession active ? active : null;
-        DatabaseTraits traits = participant;
-        if (traits == null) {
-            return otherConnection(pool, session != null);
+        Owner own = owner;
+        if (own == null) {
+            return otherConnection(pool, units.isInUnit());
+        }
+        BranchSession session =
+                units.activeAccess(own.participant()).orElse(null) instanceof BranchSession active ? active : null;
+        if (session == null && units.isInUnit()) {
+            throw outsideWork.ofOtherParticipant(name, own.participant());
         }
         if (session == null) {
-            BranchRead read = units.beginRead().orElse(null);
-            session = read == null ? null : BranchSession.forReading(read, traits, this);
+            BranchRead read = units.beginRead(own.participant()).orElse(null);
+            session = read == null ? null : BranchSession.forReading(read, own.traits(), this);
         }
         if (session == null) {
             return outside(pool);

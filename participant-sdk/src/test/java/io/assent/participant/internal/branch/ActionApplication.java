@@ -193,7 +193,7 @@ class ActionApplication {
                             case TransactionId transaction -> List.of(transaction);
                             case ActionJournal.Intent intent -> List.of(intent.transaction());
                             case PendingAction action -> List.of(action.transaction());
-                            default -> List.<TransactionId>of();
+                            case null, default -> List.<TransactionId>of();
                         })
                         .stream())
                 .toList();

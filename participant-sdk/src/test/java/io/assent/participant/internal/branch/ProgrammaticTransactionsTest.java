@@ -3,7 +3,6 @@ package io.assent.participant.internal.branch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -21,7 +20,7 @@ class ProgrammaticTransactionsTest {
     }
 
     private static AbstractPlatformTransactionManager observe(AbstractPlatformTransactionManager manager) {
-        return ProgrammaticTransactions.observe("manager", manager, new UnitsOfWork(Optional::empty));
+        return ProgrammaticTransactions.observe("manager", manager, new UnitsOfWork(() -> OwnParticipants.NONE));
     }
 
     @Test

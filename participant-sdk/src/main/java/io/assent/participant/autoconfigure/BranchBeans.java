@@ -1,0 +1,120 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Ledger;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.branch.BranchDrain;
+import io.assent.participant.internal.branch.BranchRecovery;
+import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.CommitGate;
+import io.assent.participant.internal.branch.DirectVotes;
+import io.assent.participant.internal.branch.HorizonTracker;
+import io.assent.participant.internal.branch.Incarnations;
+import io.assent.participant.internal.branch.MessageHandler;
+import io.assent.participant.internal.branch.NoticeCounters;
+import io.assent.participant.internal.branch.ObservedResource;
+import io.assent.participant.internal.branch.ParticipantIdentity;
+import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.participant.internal.branch.Peers;
+import io.assent.participant.internal.branch.ResourceBinding;
+import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.jdbc.ParticipantDatabase;
+import java.net.URI;
+import java.util.Optional;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Defines the components that run and recover the branches of each participant. */
+final class BranchBeans extends ParticipantBeans.Registrar {
+
+    @Override
+    void define(ParticipantBeans own) {
+        own.define(NoticeCounters.class, () -> new NoticeCounters(own.id()));
+        own.define(Branches.class, () -> branches(own));
+        own.define(
+                Incarnations.class, () -> new Incarnations(own.get(Ledger.class), own.shared(CoordinatorClient.class)));
+        own.define(HorizonTracker.class, () -> horizons(own));
+        own.define(ParticipantMessages.class, () -> messages(own));
+        own.define(ParticipantIdentity.class, () -> identity(own));
+        own.define(BranchWork.class, () -> work(own));
+        own.define(BranchRecovery.class, () -> recovery(own));
+        own.define(
+                BranchDrain.class,
+                () -> new BranchDrain(own.get(Branches.class), own.properties().drain()));
+    }
+
+    private static Branches branches(ParticipantBeans own) {
+        Tracing spans = own.beanFactory().getBeanProvider(Tracing.class).getIfAvailable(() -> Tracing.OFF);
+        BranchResource resource = own.get(BranchResource.class);
+        ParticipantProperties.Lookup lookup = own.properties().lookup();
+        return new Branches(
+                spans.isOn() ? new ObservedResource(resource, spans.observations()) : resource,
+                own.get(Ledger.class),
+                own.get(NoticeCounters.class),
+                own.shared(Peers.class),
+                lookup.after(),
+                lookup.longest());
+    }
+
+    private static HorizonTracker horizons(ParticipantBeans own) {
+        return new HorizonTracker(
+                own.get(Branches.class),
+                own.get(BranchResource.class),
+                own.get(Ledger.class),
+                own.shared(CoordinatorClient.class));
+    }
+
+    private static ParticipantMessages messages(ParticipantBeans own) {
+        return new MessageHandler(
+                own.get(Branches.class),
+                own.get(Incarnations.class),
+                own.get(HorizonTracker.class),
+                own.shared(DirectVotes.class),
+                own.has(CommitGate.class) ? own.get(CommitGate.class) : CommitGate.OPEN);
+    }
+
+    private static ParticipantIdentity identity(ParticipantBeans own) {
+        EndpointUrl url = own.shared(EndpointUrl.class);
+        URI fallback = own.properties().fallbackUrl();
+        String suffix = own.endpointSuffix();
+        return new ParticipantIdentity(
+                own.id(),
+                () -> url.get() + suffix,
+                fallback == null ? null : EndpointUrl.forBaseUrl(fallback) + suffix,
+                // A one-phase commit has no acknowledgement that the gate could delay (rule R6).
+                own.get(BranchResource.class).onePhase() && !own.has(CommitGate.class));
+    }
+
+    private static BranchWork work(ParticipantBeans own) {
+        return new BranchWork(
+                own.get(Branches.class),
+                own.shared(UnitsOfWork.class),
+                own.get(ParticipantIdentity.class),
+                own.get(Incarnations.class),
+                new ResourceBinding(
+                        own.get(ParticipantDatabase.class).dataSourceName(),
+                        SingletonSupplier.of(() -> manager(own)),
+                        UnitAutoConfiguration.orm(own.beanFactory()),
+                        own.get(ParticipantDatabase.Opened.class).access()));
+    }
+
+    /** Looked up on first use, because a JPA transaction manager is created after the database initializers. */
+    private static Optional<PlatformTransactionManager> manager(ParticipantBeans own) {
+        return own.additional()
+                .map(database ->
+                        own.beanFactory().getBean(database.transactionManager(), PlatformTransactionManager.class))
+                .or(() -> SpringTransactions.defaultManager(own.beanFactory()));
+    }
+
+    private static BranchRecovery recovery(ParticipantBeans own) {
+        return new BranchRecovery(
+                own.get(Branches.class),
+                own.get(HorizonTracker.class),
+                own.get(Incarnations.class),
+                own.shared(CoordinatorClient.class),
+                own.get(NoticeCounters.class),
+                own.properties().lookup().scan());
+    }
+}

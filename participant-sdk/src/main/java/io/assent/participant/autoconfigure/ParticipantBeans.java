@@ -1,0 +1,108 @@
+package io.assent.participant.autoconfigure;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.util.function.ThrowingSupplier;
+
+/**
+ * Defines and finds the beans that exist once for each participant of the service. Those of the main participant are
+ * primary. They are ordinary beans, so life cycle callbacks and post-processors apply to all of them.
+ */
+final class ParticipantBeans {
+
+    private final ConfigurableListableBeanFactory beans;
+
+    /** The key in {@code assent.participant.databases}, or null for the main participant. */
+    private final @Nullable String key;
+
+    private ParticipantBeans(ConfigurableListableBeanFactory beans, @Nullable String key) {
+        this.beans = beans;
+        this.key = key;
+    }
+
+    /** Defines the same beans for each participant. Import a subclass from a configuration class. */
+    abstract static class Registrar implements ImportBeanDefinitionRegistrar {
+
+        @Override
+        public final void registerBeanDefinitions(AnnotationMetadata importer, BeanDefinitionRegistry registry) {
+            all((ConfigurableListableBeanFactory) registry).forEach(this::define);
+        }
+
+        abstract void define(ParticipantBeans participant);
+    }
+
+    /** Returns an instance for each participant, the main one first. */
+    static List<ParticipantBeans> all(ConfigurableListableBeanFactory beans) {
+        Set<String> keys = Binder.get(
+                        beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class))
+                .bind(
+                        "assent.participant.databases",
+                        Bindable.mapOf(String.class, ParticipantProperties.Database.class))
+                .map(Map::keySet)
+                .orElseGet(Set::of);
+        return Stream.concat(
+                        Stream.of(new ParticipantBeans(beans, null)),
+                        keys.stream().sorted().map(key -> new ParticipantBeans(beans, key)))
+                .toList();
+    }
+
+    <T> void define(Class<T> type, ThrowingSupplier<T> factory) {
+        RootBeanDefinition definition = new RootBeanDefinition(type, factory);
+        definition.setPrimary(key == null);
+        ((BeanDefinitionRegistry) beans).registerBeanDefinition(beanName(type), definition);
+    }
+
+    /** Returns this participant's bean. */
+    <T> T get(Class<T> type) {
+        return beans.getBean(beanName(type), type);
+    }
+
+    /** Returns whether this participant has such a bean, without creating it. */
+    boolean has(Class<?> type) {
+        return beans.containsBeanDefinition(beanName(type));
+    }
+
+    String beanName(Class<?> type) {
+        return "assent" + type.getSimpleName() + (key == null ? "" : "." + key);
+    }
+
+    /** Returns a bean that all participants share. */
+    <T> T shared(Class<T> type) {
+        return beans.getBean(type);
+    }
+
+    ConfigurableListableBeanFactory beanFactory() {
+        return beans;
+    }
+
+    ParticipantProperties properties() {
+        return shared(ParticipantProperties.class);
+    }
+
+    /** Returns the properties of an additional database, or empty for the main participant. */
+    Optional<ParticipantProperties.Database> additional() {
+        return Optional.ofNullable(key).map(properties().databases()::get);
+    }
+
+    String id() {
+        return additional().map(ParticipantProperties.Database::id).orElseGet(properties()::id);
+    }
+
+    /** Returns what follows the main participant's endpoint in the URL of this one's. */
+    String endpointSuffix() {
+        return key == null ? "" : "/" + id();
+    }
+}

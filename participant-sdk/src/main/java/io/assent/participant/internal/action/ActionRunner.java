@@ -1,0 +1,37 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.action.ActionHandler;
+import io.assent.participant.action.Actions;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** The ways of running actions that the SDK's support for files and caches needs in addition to {@link Actions}. */
+public interface ActionRunner extends Actions {
+
+    /**
+     * A lock that an action holds from before its try step until it is confirmed or cancelled (rule R7).
+     *
+     * @param key at most 64 ASCII characters
+     * @param timeout how long to wait for another action to release the key
+     * @param conflict creates the exception for a key that stays locked, given whether the same transaction holds it
+     */
+    record Lock(String key, Duration timeout, Function<Boolean, RuntimeException> conflict) {}
+
+    /**
+     * Runs an action that holds a lock in the main participant's journal. If the try step throws an
+     * {@link java.io.UncheckedIOException}, the transaction aborts even if the caller catches it.
+     *
+     * @param reserve the try step, which runs instead of the handler's
+     */
+    <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve);
+
+    /**
+     * Runs an action in each branch of this service that may have changed data. Confirm is therefore called after the
+     * last of these branches has committed. If the action cannot be recorded, the transaction aborts.
+     */
+    <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument);
+
+    /** Returns whether this thread's changes belong to a transaction that the coordinators decide. */
+    boolean isInDistributedTransaction();
+}
