@@ -24,6 +24,7 @@ final class DocumentedApi {
             "io.assent.participant",
             "io.assent.participant.action",
             "io.assent.participant.facts",
+            "io.assent.participant.file",
             "io.assent.participant.initiator",
             "io.assent.protocol",
             "io.assent.protocol.api");

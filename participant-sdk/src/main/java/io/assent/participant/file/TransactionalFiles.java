@@ -1,0 +1,57 @@
+package io.assent.participant.file;
+
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Changes files below one root directory as part of the current distributed transaction. A bean of this type exists if
+ * {@code assent.files.root} is set. It is thread-safe.
+ *
+ * <p>A change is staged on disk immediately, and replaces the file atomically after the transaction has committed.
+ * Until then, all readers see the previous content. The file is locked against other transactions in the meantime, and
+ * a transaction can change each file only once.
+ *
+ * <p>Call the methods that change a file in a read-write {@code @Branch} or {@code @DistributedTransactional} method.
+ * They throw the following exceptions:
+ *
+ * <ul>
+ *   <li>{@link IllegalArgumentException} if the path is not valid, as described for {@link #resolve}, its parent
+ *       directory does not exist, or it names something other than a regular file
+ *   <li>{@link FileConflictException} if another transaction keeps the file locked
+ *   <li>{@link java.io.UncheckedIOException} if the change cannot be staged, for example because the disk is full. The
+ *       transaction then aborts, even if the caller catches the exception.
+ * </ul>
+ */
+public interface TransactionalFiles {
+
+    /** Creates or replaces a file. */
+    default void write(String path, byte[] content) {
+        write(path, new ByteArrayInputStream(content));
+    }
+
+    /** Creates or replaces a file with the rest of the stream. The stream is not closed. */
+    void write(String path, InputStream content);
+
+    /**
+     * Locks a file, reads it, and replaces its content. No other transaction can change the file in between.
+     *
+     * @param change receives the content, or an empty value if the file does not exist, and returns the new content
+     */
+    void update(String path, Function<Optional<byte[]>, byte[]> change);
+
+    /** Deletes a file. A file that does not exist is not an error. */
+    void delete(String path);
+
+    /**
+     * Returns the location of a path, for reading committed content or for creating directories. This method does not
+     * need a transaction.
+     *
+     * @param path a path relative to the root, of at most 1,024 characters
+     * @throws IllegalArgumentException if the path is empty or absolute, contains {@code ..}, passes through a symbolic
+     *     link, or is inside the directory {@code .assent}
+     */
+    Path resolve(String path);
+}

@@ -1,0 +1,79 @@
+package io.assent.participant.internal.file;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import org.springframework.util.unit.DataSize;
+
+/** File operations that have reached the disk when they return. */
+final class DurableFiles {
+
+    private DurableFiles() {}
+
+    /**
+     * Writes a new file, and returns its checksum. The caller must sync the directory.
+     *
+     * @param template a file whose permissions the new one gets before it has any content, if that file exists
+     */
+    static String write(Path file, InputStream content, DataSize limit, Path template) throws IOException {
+        MessageDigest digest = sha256();
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            if (isPosix(file) && Files.exists(template)) {
+                Files.setPosixFilePermissions(file, Files.getPosixFilePermissions(template));
+            }
+            OutputStream out = new DigestOutputStream(Channels.newOutputStream(channel), digest);
+            byte[] buffer = new byte[16 * 1024];
+            long size = 0;
+            for (int read = content.read(buffer); read >= 0; read = content.read(buffer)) {
+                size += read;
+                requireWithin(limit, size);
+                out.write(buffer, 0, read);
+            }
+            channel.force(true);
+        }
+        return HexFormat.of().formatHex(digest.digest());
+    }
+
+    static void requireWithin(DataSize limit, long size) throws IOException {
+        if (size > limit.toBytes()) {
+            throw new IOException("The content exceeds " + limit.toBytes() + " bytes. Increase assent.files.max-size.");
+        }
+    }
+
+    /** Returns the checksum of the rest of a stream. */
+    static String checksum(InputStream content) throws IOException {
+        MessageDigest digest = sha256();
+        content.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+        return HexFormat.of().formatHex(digest.digest());
+    }
+
+    /** Makes the entries of a directory durable. Java cannot do that on Windows. */
+    static void sync(Path directory) throws IOException {
+        if (isPosix(directory)) {
+            try (FileChannel channel = FileChannel.open(directory)) {
+                channel.force(true);
+            }
+        }
+    }
+
+    private static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+
+    static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("Every JVM supports SHA-256", e);
+        }
+    }
+}

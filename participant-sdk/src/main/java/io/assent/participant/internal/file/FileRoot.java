@@ -1,0 +1,100 @@
+package io.assent.participant.internal.file;
+
+import io.assent.participant.StartupRefusedException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Objects;
+
+/** The directory that holds the transactional files. It rejects paths that would leave it. */
+public final class FileRoot {
+
+    private static final String STAGING = ".assent";
+    private static final int MAX_PATH_LENGTH = 1024;
+
+    private final Path root;
+
+    /** Creates the directory if it does not exist. It may itself be a symbolic link. */
+    public FileRoot(Path directory) {
+        try {
+            root = (Files.isDirectory(directory) ? directory : Files.createDirectories(directory)).toRealPath();
+            Files.createDirectories(root.resolve(STAGING));
+        } catch (IOException e) {
+            throw new StartupRefusedException(
+                    "Unable to use the directory in assent.files.root: " + e + ".",
+                    "Set the property to a directory in which this process may create files.");
+        }
+    }
+
+    /** Returns the directory below which changes are staged. */
+    Path staging() {
+        return root.resolve(STAGING);
+    }
+
+    /** Returns the location of a relative path. */
+    Path resolve(String path) {
+        if (path.length() > MAX_PATH_LENGTH) {
+            throw invalid(
+                    path.substring(0, 40) + "...", "has more than " + MAX_PATH_LENGTH + " characters", "Shorten it");
+        }
+        Path relative = root.getFileSystem().getPath(path);
+        if (relative.getRoot() != null) {
+            throw invalid(path, "is absolute", "Pass a path relative to assent.files.root");
+        }
+        Path location = root;
+        for (Path name : relative) {
+            if (name.toString().equals("..")) {
+                throw invalid(path, "contains \"..\"", "Pass a path below assent.files.root");
+            }
+            location = location.resolve(name).normalize();
+            if (Files.isSymbolicLink(location)) {
+                throw invalid(path, "passes through a symbolic link", "Pass the real path below assent.files.root");
+            }
+        }
+        if (location.equals(root)) {
+            throw invalid(path, "names no file", "Pass a path below assent.files.root");
+        }
+        if (root.relativize(location).getName(0).toString().equalsIgnoreCase(STAGING)) {
+            throw invalid(path, "is inside the directory " + STAGING + ", which is reserved", "Choose another name");
+        }
+        return location;
+    }
+
+    /** Returns the normal form of a path, after checking that a file can be renamed to it or deleted there. */
+    String requireChangeable(String path) {
+        Path target = resolve(path);
+        Path parent = Objects.requireNonNull(target.getParent());
+        if (!Files.isDirectory(parent)) {
+            throw invalid(path, "is in a directory that does not exist", "Create it with Files.createDirectories");
+        }
+        if (Files.exists(target) && !Files.isRegularFile(target)) {
+            throw invalid(path, "names a directory or a special file", "Pass the path of a regular file");
+        }
+        if (!Files.isWritable(parent)) {
+            throw invalid(path, "is in a directory that this process may not change", "Correct its permissions");
+        }
+        if (!isOnStagingFileSystem(Files.exists(target) ? target : parent)) {
+            throw invalid(
+                    path, "is on another file system than assent.files.root", "Do not mount volumes below the root");
+        }
+        return root.relativize(target).toString().replace(root.getFileSystem().getSeparator(), "/");
+    }
+
+    /** File stores are compared by mount point too, because a rename also fails between two mounts of one device. */
+    private boolean isOnStagingFileSystem(Path location) {
+        try {
+            return Files.getFileStore(location).equals(Files.getFileStore(staging()));
+        } catch (NoSuchFileException e) {
+            return !location.equals(root) && isOnStagingFileSystem(Objects.requireNonNull(location.getParent()));
+        } catch (IOException e) {
+            throw new UncheckedIOException("Failed to determine the file system of " + location + ": " + e, e);
+        }
+    }
+
+    private static IllegalArgumentException invalid(String path, String problem, String remedy) {
+        return new IllegalArgumentException(
+                "The path \"" + path.replaceAll("\\p{Cntrl}", "?") + "\" " + problem + ". " + remedy + ".");
+    }
+}

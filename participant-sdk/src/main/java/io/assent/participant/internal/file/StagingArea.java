@@ -1,0 +1,157 @@
+package io.assent.participant.internal.file;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.action.ActionJournal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * The directory {@code .assent/<volume>} below the root, which holds one directory for each pending change.
+ *
+ * <p>The volume name is random and is stored in the participant's database. An instance that has mounted another
+ * volume lacks the directory, and therefore cannot mistake a change that it does not see for one that is complete.
+ */
+public final class StagingArea implements SmartLifecycle {
+
+    private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(StagingArea.class);
+
+    private final Path directory;
+    private final @Nullable ActionJournal journal;
+    private @Nullable ScheduledExecutorService cleaner;
+
+    private StagingArea(Path directory, @Nullable ActionJournal journal) {
+        this.directory = directory;
+        this.journal = journal;
+    }
+
+    /** Opens an area for tests that disable the SDK. */
+    public static StagingArea withoutJournal(FileRoot root) {
+        return new StagingArea(root.staging().resolve(createVolume(root, "local")), null);
+    }
+
+    /**
+     * Opens the area of a participant, and creates it on the first start.
+     *
+     * @param cleanUp whether to remove directories that belong to no action in the journal
+     */
+    public static StagingArea open(FileRoot root, ActionJournal journal, boolean cleanUp) {
+        String volume = journal.sharedValue(
+                "file-volume", () -> createVolume(root, UUID.randomUUID().toString()));
+        Path directory = root.staging().resolve(volume);
+        if (!Files.isDirectory(directory)) {
+            throw new StartupRefusedException(
+                    "The directory in assent.files.root is not the one that this participant has used before: "
+                            + directory + " is missing.",
+                    "Mount the same persistent volume in all instances. If you have moved the files, also move the"
+                            + " directory .assent. To start with another directory, create the missing one in it.");
+        }
+        return new StagingArea(directory, cleanUp ? journal : null);
+    }
+
+    private static String createVolume(FileRoot root, String name) {
+        try {
+            Files.createDirectories(root.staging().resolve(name));
+            DurableFiles.sync(root.staging());
+            DurableFiles.sync(Objects.requireNonNull(root.staging().getParent()));
+            return name;
+        } catch (IOException e) {
+            throw new UncheckedIOException("Failed to create a directory in " + root.staging() + ": " + e, e);
+        }
+    }
+
+    /** Returns the directory of an action, after checking that the volume is still mounted. */
+    Path directoryOf(UUID action) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            throw new IOException("The directory " + directory + " is missing. Check that the volume is mounted.");
+        }
+        return directory.resolve(action.toString());
+    }
+
+    /** Durably removes the directory of an action, if it exists. */
+    void remove(UUID action) throws IOException {
+        Path staged = directoryOf(action);
+        while (Files.exists(staged)) {
+            try {
+                FileSystemUtils.deleteRecursively(staged);
+            } catch (NoSuchFileException e) {
+                LOG.debug("Another attempt is completing the same action: action={}", action, e);
+            }
+        }
+        DurableFiles.sync(directory);
+    }
+
+    /**
+     * Removes what a try step has staged after its action was cancelled. The directories are listed first: an intent is
+     * written before its directory, so one that is missing afterwards has been completed.
+     */
+    void removeOrphans(ActionJournal actions) throws IOException {
+        List<UUID> staged;
+        try (Stream<Path> entries = Files.list(directory)) {
+            staged = entries.map(entry -> String.valueOf(entry.getFileName()))
+                    .filter(name -> name.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"))
+                    .map(UUID::fromString)
+                    .toList();
+        }
+        Set<UUID> pending = staged.isEmpty() ? Set.of() : actions.idsOf(FileChanges.NAME);
+        for (UUID action : staged) {
+            if (!pending.contains(action)) {
+                remove(action);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void start() {
+        ActionJournal actions = journal;
+        if (actions == null || cleaner != null) {
+            return;
+        }
+        cleaner = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofVirtual().name("assent-files").factory());
+        ScheduledFuture<?> unused = cleaner.scheduleWithFixedDelay(
+                () -> cleanUp(actions), 0, CLEANUP_INTERVAL.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    private void cleanUp(ActionJournal actions) {
+        try {
+            removeOrphans(actions);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn(
+                    "Failed to remove abandoned staged files. The cleanup will be retried: directory={}", directory, e);
+        }
+    }
+
+    /** Does not interrupt a running cleanup, because H2 would close its file. */
+    @Override
+    public synchronized void stop() {
+        if (cleaner != null) {
+            cleaner.shutdown();
+            cleaner = null;
+        }
+    }
+
+    @Override
+    public synchronized boolean isRunning() {
+        return cleaner != null;
+    }
+}

@@ -1,0 +1,71 @@
+package io.assent.participant.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.launcher.Command;
+import io.assent.participant.file.TransactionalFiles;
+import io.assent.protocol.SystemTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts services on different kinds of root directory. */
+class FileVolumeTest {
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void anInstanceWithAnotherVolumeDoesNotStart(@TempDir Path other) {
+        String database = "spring.datasource.url=" + RunningService.newH2Database();
+        new RunningService(List.of(), database, "assent.files.root=" + root).close();
+
+        assertThat(RunningService.refusal(List.of(), database, "assent.files.root=" + other))
+                .hasMessageContaining("is not the one that this participant has used before");
+    }
+
+    @Test
+    void withoutTheSdkFilesFollowTheLocalTransaction() throws IOException {
+        try (RunningService service =
+                new RunningService(List.of(), "assent.enabled=false", "assent.files.root=" + root)) {
+            TransactionalFiles files = service.bean(TransactionalFiles.class);
+            service.commit(() -> files.write("committed", new byte[1]));
+            service.abort(() -> files.write("aborted", new byte[1]));
+        }
+
+        assertThat(root.resolve("committed")).hasSize(1);
+        assertThat(root.resolve("aborted")).doesNotExist();
+        assertThat(FileContract.staged(root)).isEmpty();
+    }
+
+    @Test
+    @SystemTest
+    void aFullDiskIsANoVoteAndAnotherMountIsRejected() throws IOException {
+        mount(root);
+        try (RunningService service = new RunningService(List.of(), "assent.files.root=" + root)) {
+            TransactionalFiles files = service.bean(TransactionalFiles.class);
+            mount(Files.createDirectory(root.resolve("mounted")));
+
+            H2FileTest.assertVotesNo(service, "large", 2_000_000, "No space left");
+            service.commit(() -> files.write("fits", new byte[900_000]));
+            assertThatThrownBy(() -> service.commit(() -> files.write("mounted/file", new byte[1])))
+                    .hasMessageContaining("another file system");
+        } finally {
+            Command.of("umount", "--recursive", root.toString()).output();
+        }
+    }
+
+    private static void mount(Path directory) {
+        Assumptions.assumeTrue(
+                Command.isInstalled("mount")
+                        && Command.of("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.toString())
+                                .run()
+                                .succeeded(),
+                "this user may not mount a file system");
+    }
+}

@@ -1,0 +1,13 @@
+package io.assent.participant.resources;
+
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+
+@SystemTest
+class PostgresFileTest extends FileContract {
+
+    @Override
+    String newDatabase() {
+        return DatabaseServer.postgres().newDatabase();
+    }
+}
