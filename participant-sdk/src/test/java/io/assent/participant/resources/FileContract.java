@@ -100,11 +100,14 @@ abstract class FileContract {
             confirm.run();
         });
         RunningService.Call first = service.call(() -> service.work().shopBranch(() -> write("contested", "first")));
-        assertLocked("contested");
-        first.commit();
-        assertLocked("./CONTESTED");
+        try {
+            assertLocked("contested");
+            first.commit();
+            assertLocked("./CONTESTED");
+        } finally {
+            released.complete(null);
+        }
 
-        released.complete(null);
         service.awaitActions();
         service.commit(() ->
                 files.update("contested", old -> (new String(old.orElseThrow(), UTF_8) + " second").getBytes(UTF_8)));

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -278,11 +279,14 @@ class SeveralDatabasesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void anAttemptThatUsedBothDatabasesIsNotRetriedInHalf(boolean outerIsRetried) {
-        Runnable failing =
-                all(() -> work.shop(this::sell), () -> work.stock(this::ship), () -> Assert.state(false, "transient"));
+        AtomicInteger attempts = new AtomicInteger();
+        Runnable attempt = all(
+                () -> work.shop(this::sell),
+                () -> work.stock(this::ship),
+                () -> Assert.state(attempts.incrementAndGet() > 1, "transient"));
         Consumer<Consumer<Runnable>> twice = method -> {
-            assertThatThrownBy(() -> method.accept(failing)).hasMessage("transient");
-            assertThatThrownBy(() -> method.accept(this::ship)).isInstanceOf(BranchRefusedException.class);
+            assertThatThrownBy(() -> method.accept(attempt)).hasMessage("transient");
+            assertThatThrownBy(() -> method.accept(attempt)).isInstanceOf(BranchRefusedException.class);
         };
 
         RunningService.Call call = service.call(
