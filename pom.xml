@@ -76,6 +76,7 @@
         <resilience4j.version>2.4.0</resilience4j.version>
         <rocksdb.version>10.10.1.1</rocksdb.version>
         <spring-cloud.version>5.0.4</spring-cloud.version>
+        <spring-modulith.version>2.1.1</spring-modulith.version>
         <spring-retry.version>2.0.13</spring-retry.version>
         <springdoc.version>3.1.1</springdoc.version>
         <structured-fields.version>0.4</structured-fields.version>
@@ -218,6 +219,21 @@
                 <groupId>org.springframework.cloud</groupId>
                 <artifactId>spring-cloud-starter</artifactId>
                 <version>${spring-cloud.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.modulith</groupId>
+                <artifactId>spring-modulith-events-core</artifactId>
+                <version>${spring-modulith.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.modulith</groupId>
+                <artifactId>spring-modulith-events-jackson</artifactId>
+                <version>${spring-modulith.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.modulith</groupId>
+                <artifactId>spring-modulith-events-jdbc</artifactId>
+                <version>${spring-modulith.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.springframework.retry</groupId>

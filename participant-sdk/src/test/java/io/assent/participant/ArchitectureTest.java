@@ -58,6 +58,14 @@ class ArchitectureTest {
             ACTION, "actions reach the database only through their journal", ROOT, ACTION_API, BRANCH, IDS, MESSAGE);
 
     @ArchTest
+    static final ArchRule FILES_ARE_ACTIONS = HouseRules.arrow(
+            ROOT + ".internal.file", "files need no access to a branch", ROOT, ROOT + ".file", ACTION_API, ACTION);
+
+    @ArchTest
+    static final ArchRule CACHES_ARE_ACTIONS = HouseRules.arrow(
+            ROOT + ".internal.cache", "caches need no access to a branch", ROOT, ADVICE, ACTION_API, ACTION);
+
+    @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()
             .that(are(HouseRules.MAIN_CODE))
             .and(not(resideInAPackage("io.assent.participant.autoconfigure..")))

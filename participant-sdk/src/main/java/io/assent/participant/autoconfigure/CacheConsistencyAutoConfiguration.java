@@ -1,0 +1,56 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.internal.cache.CacheChecks;
+import io.assent.participant.internal.cache.CacheInvalidation;
+import io.assent.participant.internal.cache.CachePostProcessor;
+import java.util.Set;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** Keeps the caches in {@code assent.cache.names} consistent with distributed transactions. */
+@AutoConfiguration(before = ActionAutoConfiguration.class)
+@Conditional(CacheConsistencyAutoConfiguration.HasNames.class)
+public final class CacheConsistencyAutoConfiguration {
+
+    /** Unlike {@code @ConditionalOnProperty}, this also matches a YAML list. */
+    static final class HasNames implements Condition {
+
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return !names(context.getEnvironment()).isEmpty();
+        }
+    }
+
+    private static Set<String> names(Environment environment) {
+        return Binder.get(environment)
+                .bind("assent.cache.names", Bindable.setOf(String.class))
+                .orElseGet(Set::of);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static CachePostProcessor assentCachePostProcessor(Environment environment, BeanFactory beans) {
+        return new CachePostProcessor(names(environment), beans);
+    }
+
+    @Bean(CacheInvalidation.NAME)
+    CacheInvalidation assentCaches(BeanFactory beans) {
+        return new CacheInvalidation(beans);
+    }
+
+    @Bean
+    CacheChecks assentCacheChecks(Environment environment, ListableBeanFactory beans) {
+        return new CacheChecks(names(environment), beans, SdkMode.of(environment) == SdkMode.ACTIVE);
+    }
+}

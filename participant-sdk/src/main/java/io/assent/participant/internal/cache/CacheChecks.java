@@ -1,0 +1,144 @@
+package io.assent.participant.internal.cache;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.AnnotationCacheOperationSource;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheOperationSource;
+import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.data.redis.cache.FixedDurationTtlFunction;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Fails the startup if a configured cache would grow without a limit, never be filled, or miss an invalidation. */
+public final class CacheChecks implements SmartInitializingSingleton {
+
+    private static final ClassLoader LOADER = CacheChecks.class.getClassLoader();
+    private static final boolean REDIS =
+            ClassUtils.isPresent("org.springframework.data.redis.cache.RedisCache", LOADER);
+    private static final boolean CAFFEINE = ClassUtils.isPresent("com.github.benmanes.caffeine.cache.Cache", LOADER);
+
+    private final Set<String> names;
+    private final ListableBeanFactory beans;
+    private final boolean requireLimits;
+    private final CacheOperationSource operations = new AnnotationCacheOperationSource(false);
+
+    /**
+     * Creates the checks for the caches with these names.
+     *
+     * @param requireLimits whether entries must expire or be limited in number
+     */
+    public CacheChecks(Set<String> names, ListableBeanFactory beans, boolean requireLimits) {
+        this.names = Set.copyOf(names);
+        this.beans = beans;
+        this.requireLimits = requireLimits;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        names.forEach(this::checkCache);
+        for (String bean : beans.getBeanNamesForType(Object.class, true, false)) {
+            Class<?> type = beans.getType(bean, false);
+            if (type != null && operations.isCandidateClass(type)) {
+                checkMethods(ClassUtils.getUserClass(type));
+            }
+        }
+    }
+
+    private void checkCache(String name) {
+        List<VersionedCache> caches = beans.getBeansOfType(CacheManager.class).values().stream()
+                .flatMap(manager ->
+                        manager.getCache(name) instanceof VersionedCache cache ? Stream.of(cache) : Stream.empty())
+                .toList();
+        if (caches.isEmpty()) {
+            throw unusable(
+                    name,
+                    "no cache manager has it",
+                    "Add @EnableCaching and spring-boot-starter-cache, and check the names in assent.cache.names.");
+        }
+        for (Cache cache : caches.stream().flatMap(VersionedCache::parts).toList()) {
+            if (requireLimits && isUnlimited(cache)) {
+                throw unusable(
+                        cache.getName(),
+                        "its entries never expire, so invalidated ones would accumulate",
+                        "Set spring.cache.redis.time-to-live, or use Caffeine with maximumSize or expireAfterWrite in"
+                                + " spring.cache.caffeine.spec.");
+            }
+        }
+    }
+
+    private static boolean isUnlimited(Cache cache) {
+        return cache instanceof ConcurrentMapCache
+                || REDIS && Redis.isUnlimited(cache)
+                || CAFFEINE && Caffeine.isUnlimited(cache);
+    }
+
+    /** A separate class, which is loaded only if the library is present. */
+    private static final class Redis {
+
+        static boolean isUnlimited(Cache cache) {
+            return cache instanceof RedisCache redis
+                    && redis.getCacheConfiguration().getTtlFunction() instanceof FixedDurationTtlFunction fixed
+                    && !fixed.duration().isPositive();
+        }
+    }
+
+    /** A separate class, which is loaded only if the library is present. */
+    private static final class Caffeine {
+
+        static boolean isUnlimited(Cache cache) {
+            return cache.getNativeCache() instanceof com.github.benmanes.caffeine.cache.Cache<?, ?> caffeine
+                    && caffeine.policy().eviction().isEmpty()
+                    && caffeine.policy().expireAfterWrite().isEmpty()
+                    && caffeine.policy().expireAfterAccess().isEmpty()
+                    && caffeine.policy().expireVariably().isEmpty();
+        }
+    }
+
+    private void checkMethods(Class<?> type) {
+        // Spring cannot proxy a class whose methods refer to missing types either.
+        List<Method> methods;
+        try {
+            methods = List.of(ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS));
+        } catch (IllegalStateException missingType) {
+            return;
+        }
+        for (Method method : methods) {
+            for (CacheOperation operation : Objects.requireNonNullElse(
+                    operations.getCacheOperations(method, type), List.<CacheOperation>of())) {
+                operation.getCacheNames().stream()
+                        .filter(names::contains)
+                        .forEach(name -> checkOperation(name, operation, method, type));
+            }
+        }
+    }
+
+    private static void checkOperation(String name, CacheOperation operation, Method method, Class<?> type) {
+        String where = type.getSimpleName() + "." + method.getName();
+        if (operation instanceof CacheableOperation read) {
+            if (!read.isSync()) {
+                throw unusable(name, where + " would never fill it", "Add sync = true to its @Cacheable annotation.");
+            }
+        } else if (AnnotationPointcuts.isDistributed(method, type)) {
+            throw unusable(
+                    name,
+                    where + " would invalidate it after its distributed transaction, which a crash can prevent",
+                    "Move @CacheEvict or @CachePut to a method of another bean that runs inside the transaction.");
+        }
+    }
+
+    private static StartupRefusedException unusable(String cache, String problem, String remedy) {
+        return new StartupRefusedException("Unable to use the cache \"" + cache + "\": " + problem + ".", remedy);
+    }
+}

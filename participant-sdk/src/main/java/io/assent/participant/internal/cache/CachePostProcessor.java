@@ -1,0 +1,78 @@
+package io.assent.participant.internal.cache;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.action.ActionRunner;
+import java.lang.reflect.Modifier;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Makes every {@link CacheManager} bean return a {@link VersionedCache} for the configured names. */
+public final class CachePostProcessor implements BeanPostProcessor {
+
+    /** Follows the name of a cache in the name of its companion. */
+    private static final String VERSIONS_SUFFIX = "-versions";
+
+    private final Set<String> names;
+    private final Supplier<ActionRunner> actions;
+    private final Supplier<CacheInvalidation> handler;
+
+    /** Creates the post-processor. It looks up the other beans on first use. */
+    public CachePostProcessor(Set<String> names, BeanFactory beans) {
+        this.names = Set.copyOf(names);
+        this.actions = SingletonSupplier.of(() -> beans.getBean(ActionRunner.class));
+        this.handler = SingletonSupplier.of(() -> beans.getBean(CacheInvalidation.class));
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String beanName) {
+        if (!(bean instanceof CacheManager manager)) {
+            return bean;
+        }
+        ProxyFactory proxy = new ProxyFactory(manager);
+        Class<?> type = manager.getClass();
+        proxy.setProxyTargetClass(!Modifier.isFinal(type.getModifiers())
+                && !Modifier.isFinal(
+                        ClassUtils.getMethod(type, "getCache", String.class).getModifiers()));
+        proxy.addAdvice((MethodInterceptor) call -> call.getMethod().getName().equals("getCache")
+                        && call.getArguments()[0] instanceof String name
+                        && names.contains(name)
+                ? versioned(manager, beanName, name)
+                : call.proceed());
+        return proxy.getProxy(CachePostProcessor.class.getClassLoader());
+    }
+
+    private @Nullable Cache versioned(CacheManager manager, String managerName, String name) {
+        Cache values = manager.getCache(name);
+        if (values == null || values instanceof VersionedCache) {
+            return values;
+        }
+        Cache versions = manager.getCache(name + VERSIONS_SUFFIX);
+        if (versions == null) {
+            throw new StartupRefusedException(
+                    "Unable to use the cache \"" + name + "\": its cache manager has no cache \"" + name
+                            + VERSIONS_SUFFIX + "\".",
+                    "Add that name to spring.cache.cache-names, or to the caches of \"" + managerName + "\".");
+        }
+        return new VersionedCache(values, versions, new VersionedCache.Invalidations() {
+            @Override
+            public boolean isInDistributedTransaction() {
+                return TransactionContext.current() != null && actions.get().isInDistributedTransaction();
+            }
+
+            @Override
+            public void record(@Nullable String key) {
+                actions.get().runInChangedBranches(handler.get(), new CacheInvalidation.Entry(managerName, name, key));
+            }
+        });
+    }
+}

@@ -1,0 +1,104 @@
+package io.assent.participant.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.initiator.DistributedTransactional;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.caffeine.CaffeineCache;
+import org.springframework.cache.caffeine.CaffeineCacheManager;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+
+/** Runs the contract with Caffeine, and adds the cases that do not depend on the provider. */
+class CaffeineCacheTest extends CacheContract {
+
+    private static final String NAMES = "assent.cache.names[0]=items";
+
+    static class Caches {
+
+        @Bean
+        CaffeineCacheManager caches(Environment environment) {
+            CaffeineCacheManager caches = new CaffeineCacheManager();
+            caches.setCacheSpecification(environment.getProperty("test.spec", "maximumSize=1000"));
+            caches.setCacheNames(List.of(environment
+                    .getProperty("test.caches", "items,items-versions,other")
+                    .split(",")));
+            return caches;
+        }
+    }
+
+    static class NotSynchronized {
+
+        @Cacheable("items")
+        public String find(String id) {
+            return id;
+        }
+    }
+
+    static class EvictingInitiator {
+
+        @DistributedTransactional
+        @CacheEvict("items")
+        public void change(String id) {}
+    }
+
+    @Override
+    RunningService startService() {
+        return new RunningService(List.of(Items.class, Caches.class), NAMES);
+    }
+
+    @Test
+    void otherCachesAndTheManagersClassAreUnchanged() {
+        assertThat(service.bean(CaffeineCacheManager.class).getCache("other")).isInstanceOf(CaffeineCache.class);
+    }
+
+    @Test
+    void anInvalidationThatCannotBeRecordedAbortsAlthoughItsErrorIsCaught() {
+        assertThatThrownBy(() -> service.commit(() -> {
+                    service.work().shop(this::insert);
+                    TransactionContext context = TransactionContext.current();
+                    Runnable onOtherThread = () -> {
+                        TransactionContext.Scope bound = context.bind();
+                        assertThatThrownBy(() -> items.evict(id));
+                        bound.close();
+                    };
+                    CompletableFuture.runAsync(onOtherThread, Thread::startVirtualThread)
+                            .join();
+                }))
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("was not recorded");
+    }
+
+    @Test
+    void anUnsuitableConfigurationFailsTheStartup() {
+        List<Class<?>> caches = List.of(Caches.class);
+
+        assertThat(RunningService.refusal(List.of(), NAMES)).hasMessageContaining("no cache manager has it");
+        assertThat(RunningService.refusal(caches, NAMES, "test.caches=items")).hasMessageContaining("items-versions");
+        assertThat(RunningService.refusal(caches, NAMES, "test.spec=")).hasMessageContaining("never expire");
+        assertThat(RunningService.refusal(List.of(Caches.class, NotSynchronized.class), NAMES))
+                .hasMessageContaining("NotSynchronized.find would never fill it");
+        assertThat(RunningService.refusal(List.of(Caches.class, EvictingInitiator.class), NAMES))
+                .hasMessageContaining("EvictingInitiator.change would invalidate it after");
+    }
+
+    @Test
+    void withoutTheSdkAnEvictionFollowsTheLocalTransaction() {
+        try (RunningService local =
+                new RunningService(List.of(Items.class, Caches.class), NAMES, "assent.enabled=false")) {
+            Items cached = local.bean(Items.class);
+            assertThat(cached.exists(id, () -> false)).isFalse();
+
+            local.commit(() -> cached.evictAroundBranch(id, () -> {}));
+
+            assertThat(cached.exists(id, () -> true)).isTrue();
+        }
+    }
+}

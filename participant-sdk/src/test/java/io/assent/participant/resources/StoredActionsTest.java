@@ -1,0 +1,51 @@
+package io.assent.participant.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.participant.server.DatabaseServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.datasource.init.ScriptUtils;
+
+/** The current SDK completes the actions and staged files that the first format of the journal has left. */
+class StoredActionsTest {
+
+    @TempDir
+    private Path root;
+
+    private Path stagingDirectory(int action) throws IOException {
+        return Files.createDirectories(root.resolve(".assent/volume/00000000-0000-0000-0000-00000000000" + action));
+    }
+
+    @Test
+    void pendingChangesOfFilesAndCachesComplete() throws IOException, SQLException {
+        String url = RunningService.newH2Database();
+        try (Connection connection = DatabaseServer.connect(url)) {
+            ScriptUtils.executeSqlScript(connection, new ClassPathResource("stored/actions.sql"));
+        }
+        Files.writeString(stagingDirectory(1).resolve("written"), "new");
+        Files.writeString(root.resolve("applied"), "new");
+        Files.writeString(root.resolve("deleted"), "old");
+        stagingDirectory(3);
+        Files.writeString(stagingDirectory(4).resolve("aborted"), "new");
+
+        try (RunningService service = new RunningService(
+                List.of(CaffeineCacheTest.Caches.class),
+                "spring.datasource.url=" + url,
+                "assent.files.root=" + root,
+                "assent.cache.names=items")) {
+            service.awaitActions();
+        }
+
+        assertThat(root.toFile().list()).containsExactlyInAnyOrder(".assent", "written", "applied");
+        assertThat(root.resolve("written")).hasContent("new");
+        assertThat(FileContract.staged(root)).isEmpty();
+    }
+}
