@@ -1,0 +1,54 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.internal.branch.AbortedPublications;
+import io.assent.participant.internal.branch.BranchWork;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Role;
+import org.springframework.modulith.events.EventPublication.Status;
+import org.springframework.modulith.events.core.EventPublicationRegistry;
+import org.springframework.modulith.events.core.Staleness;
+
+/**
+ * Integrates with Spring Modulith's event publication registry. The registry needs no help to take part in a
+ * transaction, because it writes to the participant's database.
+ */
+@AutoConfiguration(
+        after = ParticipantAutoConfiguration.class,
+        afterName = "org.springframework.modulith.events.config.EventPublicationAutoConfiguration")
+@ConditionalOnClass(EventPublicationRegistry.class)
+@ConditionalOnBean({EventPublicationRegistry.class, BranchWork.class})
+public final class ModulithAutoConfiguration {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ModulithAutoConfiguration.class);
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentAbortedPublicationsAdvisor(ObjectProvider<EventPublicationRegistry> registry) {
+        AbortedPublications advice = new AbortedPublications(registry::getObject);
+        return new DefaultPointcutAdvisor(advice, advice);
+    }
+
+    /** Republishing at startup is not enough, because it cannot see the publications of a prepared branch. */
+    @Bean
+    SmartInitializingSingleton assentResubmissionCheck(ObjectProvider<Staleness> configured) {
+        return () -> configured.ifUnique(staleness -> {
+            if (Stream.of(Status.PUBLISHED, Status.PROCESSING, Status.RESUBMITTED)
+                    .anyMatch(status -> staleness.getStaleness(status).isZero())) {
+                LOG.warn("An event whose transaction commits during a restart of this service will not be delivered."
+                        + " Set spring.modulith.events.staleness.published, .processing and .resubmitted, and call"
+                        + " FailedEventPublications.resubmit from a @Scheduled method.");
+            }
+        });
+    }
+}
