@@ -47,6 +47,7 @@
         <module>test-support</module>
         <module>sample-bank</module>
         <module>sample-bank-tests</module>
+        <module>sample-checkout</module>
         <module>demo-runner</module>
         <module>system-tests</module>
         <module>benchmarks</module>
