@@ -88,6 +88,21 @@
                     <scope>test</scope>
                 </dependency>
                 <dependency>
+                    <groupId>org.springframework.kafka</groupId>
+                    <artifactId>spring-kafka-test</artifactId>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>org.apache.kafka</groupId>
+                            <artifactId>kafka-streams-test-utils</artifactId>
+                        </exclusion>
+                        <exclusion>
+                            <groupId>org.apache.logging.log4j</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
                     <groupId>com.marcnuri.helm-java</groupId>
                     <artifactId>helm-java</artifactId>
                     <scope>test</scope>
@@ -95,12 +110,25 @@
             </dependencies>
         </profile>
         <profile>
-            <!-- TutorialIT installs the jar of assent-test. This dependency only orders the build. -->
+            <!-- The system tests use the jars of these modules. The dependencies only order the build. -->
             <id>system</id>
             <dependencies>
                 <dependency>
                     <groupId>io.assent</groupId>
                     <artifactId>assent-test</artifactId>
+                    <version>${project.version}</version>
+                    <type>pom</type>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>*</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-sample-checkout</artifactId>
                     <version>${project.version}</version>
                     <type>pom</type>
                     <exclusions>

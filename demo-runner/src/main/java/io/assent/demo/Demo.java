@@ -1,5 +1,6 @@
 package io.assent.demo;
 
+import io.assent.demo.cluster.CheckoutCluster;
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.DemoException;
 import io.assent.demo.cluster.LocalCluster;
@@ -11,6 +12,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,7 +36,7 @@ public final class Demo {
      *
      * @param arguments {@code --coordinator-jar=}, {@code --bank-jar=}, {@code --dir=} (an empty or new directory),
      *     {@code --protocol=} (two-phase, three-phase or paxos-commit), {@code --database=} (h2, postgres, mariadb, or two
-     *     joined by +) with {@code --database-program=}, and {@code --exit}
+     *     joined by +) with {@code --database-program=}, and {@code --exit}. With {@code --checkout-jar=}, the demo runs the checkout scenario instead of the transfers.
      */
     public static void main(String[] arguments) {
         quietLogs();
@@ -46,7 +48,7 @@ public final class Demo {
         boolean passed = false;
         try {
             passed = run(new SimpleCommandLinePropertySource(arguments), output);
-        } catch (RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             boolean expected = e instanceof DemoException || e instanceof LauncherException;
             output.line("");
             output.line("FAILED: " + (expected ? e.getMessage() : NestedExceptionUtils.getMostSpecificCause(e)));
@@ -56,20 +58,31 @@ public final class Demo {
         System.exit(passed ? 0 : 1);
     }
 
-    private static boolean run(SimpleCommandLinePropertySource options, DemoOutput output) throws InterruptedException {
-        Protocol protocol = protocol(required(options, "protocol"));
-        LocalCluster cluster = new LocalCluster(
-                Jvm.jar(file(options, "coordinator-jar")),
-                Jvm.jar(file(options, "bank-jar")),
-                directory(options),
-                Databases.parse(required(options, "database"), file(options, "database-program")));
+    private static boolean run(SimpleCommandLinePropertySource options, DemoOutput output)
+            throws IOException, InterruptedException {
+        List<String> coordinator = Jvm.jar(file(options, "coordinator-jar"));
+        List<String> bank = Jvm.jar(file(options, "bank-jar"));
+        Databases databases = Databases.parse(required(options, "database"), file(options, "database-program"));
         AtomicBoolean idleAfterSuccess = new AtomicBoolean();
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> shutDown(cluster, output, idleAfterSuccess), "stop-servers"));
-        DemoScenario scenario = new DemoScenario(cluster, protocol, output);
-        boolean passed = scenario.run();
+        boolean passed;
+        Runnable leaveRunning;
+        if (options.containsProperty("checkout-jar")) {
+            CheckoutCluster.Programs programs =
+                    new CheckoutCluster.Programs(coordinator, bank, Jvm.jar(file(options, "checkout-jar")));
+            CheckoutCluster cluster = new CheckoutCluster(programs, directory(options), databases, List.of());
+            stopAtExit(cluster::close, output, idleAfterSuccess);
+            CheckoutScenario scenario = new CheckoutScenario(cluster, output);
+            passed = scenario.run();
+            leaveRunning = scenario::leaveRunning;
+        } else {
+            LocalCluster cluster = new LocalCluster(coordinator, bank, directory(options), databases);
+            stopAtExit(cluster::stop, output, idleAfterSuccess);
+            DemoScenario scenario = new DemoScenario(cluster, protocol(required(options, "protocol")), output);
+            passed = scenario.run();
+            leaveRunning = scenario::leaveRunning;
+        }
         if (!options.containsProperty("exit")) {
-            scenario.leaveRunning();
+            leaveRunning.run();
             idleAfterSuccess.set(passed);
             new CountDownLatch(1).await();
         }
@@ -77,12 +90,15 @@ public final class Demo {
     }
 
     /** Ctrl-C is the only way to end a demo that keeps running, so it is not a failure then. */
-    private static void shutDown(LocalCluster cluster, DemoOutput output, AtomicBoolean idleAfterSuccess) {
-        output.mute();
-        cluster.stop();
-        if (idleAfterSuccess.get()) {
-            Runtime.getRuntime().halt(0);
-        }
+    private static void stopAtExit(Runnable stopServers, DemoOutput output, AtomicBoolean idleAfterSuccess) {
+        Runnable shutDown = () -> {
+            output.mute();
+            stopServers.run();
+            if (idleAfterSuccess.get()) {
+                Runtime.getRuntime().halt(0);
+            }
+        };
+        Runtime.getRuntime().addShutdownHook(new Thread(shutDown, "stop-servers"));
     }
 
     private static void quietLogs() {

@@ -1,7 +1,9 @@
 package io.assent.demo;
 
+import io.assent.launcher.Server;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 
 /** Prints the demo's progress with the elapsed time. Thread-safe. */
@@ -30,6 +32,20 @@ final class DemoOutput {
         if (!muted) {
             out.println(text);
         }
+    }
+
+    /** Prints the result of the checks, and returns whether all of them passed. */
+    boolean verdict(List<String> violations, String success) {
+        line("");
+        violations.forEach(violation -> line("WRONG: " + violation));
+        line(violations.isEmpty() ? "OK: " + success : "FAILED: " + violations.size() + " checks failed.");
+        return violations.isEmpty();
+    }
+
+    void runningServers(List<Server> servers) {
+        line("");
+        line("The servers keep running until you press Ctrl-C:");
+        servers.forEach(server -> line("  " + server.name() + "  " + server.url() + "  log " + server.log()));
     }
 
     /** Suppresses further output, which during shutdown would only report the servers being stopped. */

@@ -277,13 +277,7 @@ final class DemoScenario {
         }
         output.line("");
         new DemoSummary(attempts, audit, failoverGap, longestGap).lines().forEach(output::line);
-        output.line("");
-        violations.forEach(violation -> output.line("WRONG: " + violation));
-        output.line(
-                violations.isEmpty()
-                        ? "OK: every transfer committed at both banks or at neither."
-                        : "FAILED: " + violations.size() + " checks failed.");
-        return violations.isEmpty();
+        return output.verdict(violations, "every transfer committed at both banks or at neither.");
     }
 
     /** Starts the banks again and prints how to use the running cluster. */
@@ -291,10 +285,8 @@ final class DemoScenario {
         output.heading("Starting the banks again");
         restart(cluster.banks());
         String bank = cluster.bankA().url().toString();
-        output.line("");
-        output.line("The servers keep running until you press Ctrl-C:");
-        Stream.concat(cluster.all().stream(), cluster.databaseServers().stream())
-                .forEach(server -> output.line("  " + server.name() + "  " + server.url() + "  log " + server.log()));
+        output.runningServers(Stream.concat(cluster.all().stream(), cluster.databaseServers().stream())
+                .toList());
         output.line("Open the console at " + consoleUrl() + ", or try these commands:");
         output.line("  curl -s " + bank + "/accounts/" + TransferLoad.account(0));
         output.line("  curl -s -H 'Content-Type: application/json' " + bank + "/transfers -d '{\"from\":{\"bank\":\""

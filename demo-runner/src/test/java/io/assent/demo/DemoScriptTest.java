@@ -23,6 +23,8 @@ class DemoScriptTest {
                 "--protocol|--protocol needs a value",
                 "--protocol four-phase|--protocol: 'four-phase' is not one of: two-phase three-phase paxos-commit",
                 "--protocol=|--protocol: '' is not one of",
+                "--scenario payroll|--scenario: 'payroll' is not one of: transfer checkout",
+                "--scenario=checkout --protocol paxos-commit|--scenario checkout needs two-phase",
                 "--database|--database needs a value",
                 "--database oracle|--database: 'oracle' is not one of: h2 postgres mariadb",
                 "--database postgres+|--database: '' is not one of",

@@ -58,6 +58,11 @@ public record BankDatabase(
                         "--spring.datasource.username=" + USER));
     }
 
+    /** Returns the JDBC URL for the service that owns the database, and that creates it if it is embedded. */
+    String ownerUrl() {
+        return url.replace(";IFEXISTS=TRUE", ";DB_CLOSE_ON_EXIT=FALSE");
+    }
+
     /** Opens a connection. An embedded database must not be open in its bank. */
     public Connection connect() throws SQLException {
         return DriverManager.getConnection(url, USER, "");

@@ -11,14 +11,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Three coordinators and two banks, each a process of its own. They listen on free loopback ports by default. */
 public final class LocalCluster implements AutoCloseable {
 
-    private static final List<String> COORDINATOR_IDS = List.of("n1", "n2", "n3");
     private static final Duration MAX_THROTTLE = Duration.ofSeconds(3);
 
     private final Path directory;
@@ -35,10 +33,17 @@ public final class LocalCluster implements AutoCloseable {
      */
     public record Host(String address, List<String> prefix) {
 
-        private static final Host LOOPBACK = new Host("127.0.0.1", List.of());
+        static final Host LOOPBACK = new Host("127.0.0.1", List.of());
 
-        private URI freeUrl() {
+        URI freeUrl() {
             return URI.create("http://" + address + ":" + Ports.free());
+        }
+
+        /** Creates a Spring Boot application on this host. */
+        Server server(String name, URI url, List<String> program, List<String> arguments, Path logDirectory) {
+            List<String> command = new ArrayList<>(prefix);
+            command.addAll(Jvm.springBoot(program, arguments, url));
+            return new Server(name, url, command, logDirectory);
         }
     }
 
@@ -62,32 +67,11 @@ public final class LocalCluster implements AutoCloseable {
             Function<String, Host> hosts) {
         this.directory = directory;
         this.hosts = hosts;
-        this.coordinators = createCoordinators(coordinator);
+        this.coordinators = Coordinators.create(coordinator, directory, hosts);
         this.databases = List.of(databases.create(0, "bank-a", directory), databases.create(1, "bank-b", directory));
         // Only one bank requests early votes, so that both commit paths are in use at every kill.
         this.banks = List.of(
                 createBank(this.databases.getFirst(), bank, true), createBank(this.databases.getLast(), bank, false));
-    }
-
-    private List<Server> createCoordinators(List<String> program) {
-        List<URI> urls =
-                COORDINATOR_IDS.stream().map(id -> hosts.apply(id).freeUrl()).toList();
-        List<String> membership = new ArrayList<>();
-        for (int i = 0; i < urls.size(); i++) {
-            String node = "--assent.cluster.nodes[" + i + "].";
-            membership.add(node + "id=" + COORDINATOR_IDS.get(i));
-            membership.add(node + "url=" + urls.get(i));
-            membership.add(node + "raft=" + urls.get(i).getHost() + ":" + Ports.free());
-        }
-        List<Server> servers = new ArrayList<>();
-        for (int i = 0; i < urls.size(); i++) {
-            String id = COORDINATOR_IDS.get(i);
-            List<String> arguments = new ArrayList<>(membership);
-            arguments.add("--assent.node.id=" + id);
-            arguments.add("--assent.node.data-dir=" + dataDirectory(id));
-            servers.add(createServer(id, urls.get(i), program, arguments));
-        }
-        return List.copyOf(servers);
     }
 
     private Server createBank(BankDatabase database, List<String> program, boolean prepareEarly) {
@@ -101,20 +85,12 @@ public final class LocalCluster implements AutoCloseable {
                 "--bank.transfer.prepare-early=" + prepareEarly,
                 // Lets the banks query each other under three-phase commit. The other protocols ignore it.
                 "--assent.participant.peers=true"));
-        return createServer(id, url, program, arguments);
-    }
-
-    private Server createServer(String name, URI url, List<String> program, List<String> arguments) {
-        List<String> command = new ArrayList<>(hosts.apply(name).prefix());
-        command.addAll(Jvm.springBoot(program, arguments, url));
-        return new Server(name, url, command, directory);
+        return hosts.apply(id).server(id, url, program, arguments, directory);
     }
 
     /** Returns the command-line argument that points a service to the coordinators. */
     public String coordinatorsArgument() {
-        return coordinators.stream()
-                .map(server -> server.url().toString())
-                .collect(Collectors.joining(",", "--assent.coordinators=", ""));
+        return Coordinators.argumentFor(coordinators);
     }
 
     /** Starts the coordinators and the database servers, and waits only for the database servers. */

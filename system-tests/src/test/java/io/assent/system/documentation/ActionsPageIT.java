@@ -1,7 +1,11 @@
 package io.assent.system.documentation;
 
+import static io.assent.system.documentation.PageExample.get;
+import static io.assent.system.documentation.PageExample.post;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.demo.cluster.PaymentProvider;
+import io.assent.demo.cluster.PaymentProvider.State;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
@@ -11,20 +15,12 @@ import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
-import io.assent.system.documentation.PaymentProvider.State;
-import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,13 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles the example of the page on actions, and runs it with a coordinator and an unreliable payment provider. */
 @SystemTest
 class ActionsPageIT {
-
-    private static final Path PAGE = Path.of("..", "docs", "developing", "actions.md");
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(\\w+)\n(.*?)^```");
-
-    /** The bank's libraries that the example does not have. */
-    private static final Pattern UNUSED_LIBRARY = Pattern.compile(
-            ".*(jpa|hibernate|data-commons|spring-orm|aspect|validation|actuator|health|micrometer-(core|metrics|jakarta)).*");
 
     @TempDir
     static Path directory;
@@ -60,7 +49,7 @@ class ActionsPageIT {
         servers = new ServerGroup(directory);
         Server coordinator = servers.startCoordinator(TestJars.coordinator().program());
         transactions = coordinator.url() + "/v1/transactions";
-        List<String> program = List.of("-cp", compileExample(), "example.Shop");
+        List<String> program = PageExample.compile("actions.md", TestJars.bank(), "", directory);
         servers.awaitReady();
         shop = servers.start(
                 "shop",
@@ -72,37 +61,6 @@ class ActionsPageIT {
                         "--spring.datasource.url=jdbc:h2:file:" + directory.resolve("shop") + ";DB_CLOSE_ON_EXIT=FALSE",
                         "--assent.actions.scan-interval=100ms"));
         awaitShop();
-    }
-
-    /** Returns the example's class path. */
-    private static String compileExample() throws IOException {
-        Path classes = Files.createDirectory(directory.resolve("classes"));
-        String classPath;
-        try (Stream<Path> jars = Files.list(TestJars.bank().libraries())) {
-            classPath = Stream.concat(
-                            Stream.of(classes),
-                            jars.filter(jar -> !UNUSED_LIBRARY
-                                    .matcher(jar.getFileName().toString())
-                                    .matches()))
-                    .map(Path::toString)
-                    .collect(Collectors.joining(File.pathSeparator));
-        }
-        List<String> arguments =
-                new ArrayList<>(List.of("-parameters", "-proc:none", "-cp", classPath, "-d", classes.toString()));
-        for (MatchResult block : BLOCK.matcher(Files.readString(PAGE)).results().toList()) {
-            String name = switch (block.group(1)) {
-                case "java" -> block.group(2).replaceFirst("(?s).*?\\bclass (\\w+).*", "$1.java");
-                case "sql" -> "schema.sql";
-                default -> "application.properties";
-            };
-            Path file = Files.writeString(classes.resolve(name), block.group(2));
-            if (name.endsWith(".java")) {
-                arguments.add(file.toString());
-            }
-        }
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
-                .isZero();
-        return classPath;
     }
 
     private static void awaitShop() {
@@ -218,21 +176,5 @@ class ActionsPageIT {
                 url + " is " + state,
                 Timeouts.CONDITION,
                 () -> get(url).replaceFirst(".*?\"state\":\"(\\w+)\".*", "$1").equals(state));
-    }
-
-    private static String get(String url) {
-        try {
-            return PlainHttp.get(url).body();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static HttpResponse<String> post(String url, String json, String... headers) {
-        try {
-            return PlainHttp.post(url, json, headers);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

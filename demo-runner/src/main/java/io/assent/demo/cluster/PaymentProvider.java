@@ -1,4 +1,4 @@
-package io.assent.system.documentation;
+package io.assent.demo.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -19,23 +19,24 @@ import java.util.concurrent.Executors;
 /**
  * A payment API behind an unreliable network. Every request is executed twice, and a hold is executed once more after
  * the request that ends it. The first response to each capture and each void is an error, although the request has
- * taken effect. The name of the card selects further behavior.
+ * taken effect. The name of the card selects further behavior. It keeps every hold in memory, which suits a short run.
  */
-final class PaymentProvider implements AutoCloseable {
+public final class PaymentProvider implements AutoCloseable {
 
     /** The hold is rejected. */
-    static final String DECLINED = "declined";
+    public static final String DECLINED = "declined";
 
     /** The hold's request is delayed until the hold has been voided. */
-    static final String LATE = "late";
+    public static final String LATE = "late";
 
     /** Captures are delayed until {@link #releaseCaptures}. */
-    static final String SLOW = "slow";
+    public static final String SLOW = "slow";
 
     /** The capture is rejected for ever. */
-    static final String EXPIRED = "expired";
+    public static final String EXPIRED = "expired";
 
-    enum State {
+    /** The state of a hold. */
+    public enum State {
         UNKNOWN,
         HELD,
         CAPTURED,
@@ -69,7 +70,8 @@ final class PaymentProvider implements AutoCloseable {
         }
     }
 
-    PaymentProvider() throws IOException {
+    /** Starts the provider on a free loopback port. */
+    public PaymentProvider() throws IOException {
         server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
         server.createContext("/holds/", this::handle);
         server.start();
@@ -120,24 +122,32 @@ final class PaymentProvider implements AutoCloseable {
         return answeredBefore.add(id) ? 500 : 200;
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
     /** Returns the states of all holds that were requested for the card. */
-    List<State> holdsOf(String card) {
+    public List<State> holdsOf(String card) {
         return holds.values().stream()
                 .filter(hold -> hold.card.equals(card))
                 .map(hold -> hold.state)
                 .toList();
     }
 
-    void releaseCaptures() {
+    /** Returns the cards that have a hold in this state, once for each such hold. */
+    List<String> cardsWith(State state) {
+        return holds.values().stream()
+                .filter(hold -> hold.state == state)
+                .map(hold -> hold.card)
+                .toList();
+    }
+
+    public void releaseCaptures() {
         capturesReleased.complete(null);
     }
 
     /** Returns the requests that a correct service never sends. */
-    List<String> violations() {
+    public List<String> violations() {
         return List.copyOf(violations);
     }
 

@@ -1,0 +1,138 @@
+package io.assent.system.documentation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Command;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.RedisServer;
+import io.assent.launcher.Server;
+import io.assent.protocol.SystemTest;
+import io.assent.system.ExtractedJar;
+import io.assent.system.KafkaBroker;
+import io.assent.system.PlainHttp;
+import io.assent.system.RequiredProgram;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Compiles the examples of the pages on files, caches, messages and several databases, and runs them. */
+@SystemTest
+class ResourcePagesIT {
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    static Path directory;
+
+    @AutoClose
+    private static ServerGroup servers;
+
+    private static Server coordinator;
+    private static ExtractedJar sample;
+
+    @AutoClose("kill")
+    private Server shop;
+
+    @BeforeAll
+    static void startCoordinator() {
+        servers = new ServerGroup(directory);
+        coordinator = servers.startCoordinator(TestJars.coordinator().program());
+        sample = ExtractedJar.extract(TestJars.CHECKOUT, directory.resolve("jar"));
+        servers.awaitReady();
+    }
+
+    private void start(String page, String libraries, String... arguments) throws IOException {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--assent.coordinators=" + coordinator.url());
+        all.add("--spring.datasource.url=" + database(page));
+        shop = servers.start(
+                page, Ports.freeUrl(), PageExample.compile(page + ".md", sample, libraries, directory), all);
+        shop.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(shop.url() + "/") == 404);
+    }
+
+    private static String database(String name) {
+        return "jdbc:h2:file:" + directory.resolve(name) + ";DB_CLOSE_ON_EXIT=FALSE";
+    }
+
+    private int post(String path, String body) {
+        return PageExample.post(shop.url() + path, body).statusCode();
+    }
+
+    private String get(String path) {
+        return PageExample.get(shop.url() + path);
+    }
+
+    @Test
+    void anInvoiceFileIsWrittenOnlyWithItsRow() throws IOException {
+        Path root = directory.resolve("invoices");
+        start("files", "", "--assent.files.root=" + root);
+
+        assertThat(post("/invoices/1", "original")).isEqualTo(200);
+        assertThat(post("/invoices/1", "duplicate")).isEqualTo(500);
+
+        assertThat(get("/invoices/1")).isEqualTo("original");
+        assertThat(root.resolve("1.pdf")).hasContent("original");
+    }
+
+    @Test
+    void aCachedPriceChangesOnlyWithItsRow() throws IOException {
+        new RequiredProgram("redis-server", "redis-server").assumeInstalled();
+        try (RedisServer redis = new RedisServer(directory)) {
+            redis.start();
+            start(
+                    "caches",
+                    "cache|spring-data|boot-data|lettuce|netty|reactor",
+                    "--spring.data.redis.port=" + redis.port());
+
+            assertThat(post("/prices", "{\"tea\":300,\"cup\":900}")).isEqualTo(200);
+            assertThat(get("/prices/tea")).isEqualTo("300");
+            assertThat(post("/prices", "{\"tea\":1,\"cup\":-1}")).isEqualTo(500);
+            assertThat(get("/prices/tea")).isEqualTo("300");
+            assertThat(Command.of("redis-cli", "-p", Integer.toString(redis.port()), "keys", "prices::*")
+                            .output())
+                    .contains("tea");
+            assertThat(post("/prices", "{\"tea\":350}")).isEqualTo(200);
+            assertThat(get("/prices/tea")).isEqualTo("350");
+        }
+    }
+
+    @Test
+    void aMessageIsSentOnlyWithItsRow() throws IOException {
+        try (KafkaBroker kafka = new KafkaBroker()) {
+            start("messages", "kafka|modulith", kafka.argument());
+
+            assertThat(post("/orders/" + "x".repeat(65), "")).isEqualTo(500);
+            assertThat(post("/orders/1", "")).isEqualTo(200);
+
+            Polling.until(
+                    "the message arrives",
+                    Timeouts.CONDITION,
+                    () -> !kafka.messages().isEmpty());
+            assertThat(kafka.messages()).containsOnly("1");
+            assertThat(shop.log()).content().doesNotContain("spring.modulith.events.staleness");
+        }
+    }
+
+    @Test
+    void anOrderChangesBothDatabasesOrNeither() throws IOException {
+        start(
+                "several-databases",
+                "",
+                "--stock.datasource.jdbc-url=" + database("stock"),
+                "--assent.security.require-signature=true");
+
+        assertThat(post("/orders/1?seat=A1", "")).isEqualTo(200);
+        assertThat(post("/orders/2?seat=A1", "")).as("the seat is taken").isEqualTo(500);
+        assertThat(post("/orders/2?seat=A2", ""))
+                .as("the failed order has left no row")
+                .isEqualTo(200);
+    }
+}
