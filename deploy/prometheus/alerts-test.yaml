@@ -13,6 +13,9 @@ tests:
       - {series: 'assent_log_lag{job="assent", instance="n2", group="0"}', values: '3x60'}
       - {series: 'assent_indoubt_age_seconds{job="assent", instance="n1", group="0"}', values: '2x60'}
       - {series: 'assent_indoubt_age_seconds{job="banks", instance="a", participant="bank-a"}', values: '1x60'}
+      - {series: 'assent_participant_actions{job="banks", instance="a", participant="bank-a", state="pending"}', values: '5x60'}
+      - {series: 'assent_participant_actions{job="banks", instance="a", participant="bank-a", state="failed"}', values: '0x60'}
+      - {series: 'assent_participant_actions_age_seconds{job="banks", instance="a", participant="bank-a"}', values: '20x60'}
       - {series: 'assent_branches_pending{job="assent", instance="n1", group="0"}', values: '40x60'}
       - {series: 'assent_transactions_total{job="assent", instance="n1", protocol="two_phase", outcome="committed", reason="none"}', values: '0+3000x60'}
       - {series: 'assent_transactions_total{job="assent", instance="n1", protocol="two_phase", outcome="aborted", reason="initiator"}', values: '0+900x60'}
@@ -119,11 +122,15 @@ tests:
       - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
       - {series: 'assent_indoubt_age_seconds{job="banks", instance="a", participant="bank-a"}', values: '0+30x60'}
       - {series: 'assent_participant_notices_total{job="banks", instance="a", participant="bank-a", kind="expired_in_doubt", alert="true"}', values: '0x20 1x40'}
+      - {series: 'assent_participant_actions{job="banks", instance="a", participant="bank-a", state="failed"}', values: '0x20 1x40'}
+      - {series: 'assent_participant_actions_age_seconds{job="banks", instance="a", participant="bank-a"}', values: '0+30x60'}
     promql_expr_test:
       - expr: count by (alertname, participant) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples:
           - {value: 1, labels: '{alertname="AssentBranchInDoubt", participant="bank-a"}'}
+          - {value: 1, labels: '{alertname="AssentActionFailed", participant="bank-a"}'}
+          - {value: 1, labels: '{alertname="AssentActionStuck", participant="bank-a"}'}
           - {value: 1, labels: '{alertname="AssentOperatorMustLook", participant="bank-a"}'}
 
   - name: every node stops responding, and service discovery later drops the targets

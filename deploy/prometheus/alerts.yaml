@@ -180,6 +180,21 @@ groups:
           summary: "A branch of {{ $labels.participant }} needs manual intervention ({{ $labels.kind }}). Its outcome may differ from that of its transaction."
           runbook: docs/operating/runbook.md#a-branch-needs-manual-intervention
 
+      - alert: AssentActionFailed
+        expr: max by (job, participant) (assent_participant_actions{state="failed"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} actions of {{ $labels.participant }} have failed permanently and are no longer retried."
+          runbook: docs/operating/runbook.md#an-action-does-not-complete
+
+      - alert: AssentActionStuck
+        expr: max by (job, participant) (assent_participant_actions_age_seconds) > 600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "An action of {{ $labels.participant }} has been neither confirmed nor cancelled for {{ $value | humanizeDuration }}."
+          runbook: docs/operating/runbook.md#an-action-does-not-complete
+
   # Any Spring Boot application with an SSL bundle exports this metric. The rules select coordinators and participants.
   - name: assent-certificates
     rules:

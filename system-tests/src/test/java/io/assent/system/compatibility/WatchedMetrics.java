@@ -37,9 +37,12 @@ final class WatchedMetrics {
     /** Exists only on a server with an SSL bundle. {@code HelmCoordinatorIT} verifies it. */
     private static final String CERTIFICATE_EXPIRY = "ssl_chain_expiry_seconds";
 
+    /** The prefix of metrics that exist only in a service with actions. {@code H2ActionTest} verifies them. */
+    private static final String ACTIONS = "assent_participant_actions";
+
     private WatchedMetrics() {}
 
-    /** Returns the names that the alerts and the dashboard query from servers without TLS. */
+    /** Returns the names that the alerts and the dashboard query from servers without TLS and without actions. */
     static Set<String> queried() throws IOException {
         List<String> expressions = new ArrayList<>();
         for (Path file : QUERY_FILES) {
@@ -52,6 +55,7 @@ final class WatchedMetrics {
                     .results()
                     .filter(metric -> !OPERATORS.contains(metric.group(1)))
                     .filter(metric -> !metric.group(1).equals(CERTIFICATE_EXPIRY))
+                    .filter(metric -> !metric.group(1).startsWith(ACTIONS))
                     .forEach(metric -> add(metric, names));
         }
         return names;
