@@ -12,13 +12,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param jar the executable sample bank
  * @param library a jar with additional classes, or null
+ * @param withAction whether each distributed transfer also runs an action
  */
-public record BankProgram(Path jar, @Nullable Path library, Pinning pinning) {
+public record BankProgram(Path jar, @Nullable Path library, boolean withAction, Pinning pinning) {
 
     private static final String LAUNCHER = "org.springframework.boot.loader.launch.PropertiesLauncher";
 
     List<String> command(List<String> arguments) {
         List<String> options = new ArrayList<>(List.of("-Xmx1g"));
+        if (withAction) {
+            options.add("-Dbenchmark.action=true");
+        }
         if (library != null) {
             options.add("-Dloader.path=" + library.toAbsolutePath());
         }

@@ -68,7 +68,7 @@ public final class BankStage implements Stage {
                 .map(name -> BankDatabase.start(Engine.H2, name, fixture.pinning(), fixture.directory()))
                 .toList();
         return Banks.start(
-                new BankProgram(fixture.settings().bankJar(), null, fixture.pinning()),
+                new BankProgram(fixture.settings().bankJar(), null, false, fixture.pinning()),
                 databases,
                 fixture.cluster().urls(),
                 fixture.control(),

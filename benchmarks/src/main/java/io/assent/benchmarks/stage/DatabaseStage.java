@@ -119,7 +119,9 @@ public final class DatabaseStage {
                     OVER_PLAIN,
                     TransferSlice.ratio(ours, slices.getOrDefault(Approach.PLAIN, List.of())));
             fixture.describeFailures().forEach(sentence -> failures.add(engine.title() + ": " + sentence));
-            return engine.title() + ": " + fixture.auditSentence();
+            double withAction = TransferSlice.ratio(slices.getOrDefault(Approach.ACTION, List.of()), ours);
+            return engine.title() + ": " + fixture.auditSentence() + " One action adds "
+                    + Table.number(100 * (withAction - 1)) + "% to the processor time of a transfer.";
         }
     }
 

@@ -18,8 +18,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,12 +38,15 @@ final class TransferFixture implements AutoCloseable {
     private final Banks banks;
     private final FailedTransfers failures = new FailedTransfers();
     private final @Nullable JtaTransfers jta;
-    private final @Nullable TransferFixture baseline;
+
+    /** Other pairs of banks, for the methods that need another build or configuration. */
+    private final Map<Approach, TransferFixture> variants = new EnumMap<>(Approach.class);
 
     /** A transfer method. */
     enum Approach {
         ASSENT("Assent"),
         BASELINE("Assent, baseline build"),
+        ACTION("Assent with one action"),
         PLAIN("two local transactions"),
         JTA("Narayana JTA in one process");
 
@@ -62,42 +68,43 @@ final class TransferFixture implements AutoCloseable {
      */
     TransferFixture(Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory)
             throws IOException {
-        this(engine, cluster, settings, pinning, directory, settings.bankJar());
+        this(engine, cluster, settings, pinning, directory, Approach.ASSENT);
+        for (Approach variant :
+                settings.baseline() == null ? List.of(Approach.ACTION) : List.of(Approach.BASELINE, Approach.ACTION)) {
+            Path own = Files.createDirectories(directory.resolve(variant.name()));
+            DatabaseStage.makeTraversable(own);
+            variants.put(variant, new TransferFixture(engine, cluster, settings, pinning, own, variant));
+        }
     }
 
     private TransferFixture(
-            Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory, Path bankJar)
+            Engine engine,
+            CoordinatorCluster cluster,
+            Settings settings,
+            Pinning pinning,
+            Path directory,
+            Approach variant)
             throws IOException {
         this.cluster = cluster;
         this.http = new HttpCalls(2 * CALLERS);
         this.databases = Banks.NAMES.stream()
                 .map(name -> BankDatabase.start(engine, name, pinning, directory))
                 .toList();
-        BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), pinning);
+        Path bankJar = variant == Approach.BASELINE ? Objects.requireNonNull(settings.baseline()) : settings.bankJar();
+        BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), variant == Approach.ACTION, pinning);
         this.banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
         PeerProgram peers = new PeerProgram(settings.peers());
-        Path baselineJar = settings.baseline();
-        boolean isBaseline = bankJar.equals(baselineJar);
-        this.baseline = baselineJar == null || isBaseline
-                ? null
-                : new TransferFixture(engine, cluster, settings, pinning, baselineDirectory(directory), baselineJar);
-        this.jta = peers.exists() && !isBaseline
+        this.jta = peers.exists() && variant == Approach.ASSENT
                 ? JtaTransfers.start(
                         peers, CALLERS, databases, pinning, Files.createDirectories(directory.resolve("jta")))
                 : null;
-    }
-
-    private static Path baselineDirectory(Path parent) throws IOException {
-        Path directory = Files.createDirectories(parent.resolve("baseline"));
-        DatabaseStage.makeTraversable(directory);
-        return directory;
     }
 
     /** Returns the ways for which processes are running. */
     List<Approach> approaches() {
         return Stream.of(Approach.values())
                 .filter(approach -> (approach != Approach.JTA || jta != null)
-                        && (approach != Approach.BASELINE || baseline != null))
+                        && (approach != Approach.BASELINE || variants.containsKey(approach)))
                 .toList();
     }
 
@@ -109,9 +116,7 @@ final class TransferFixture implements AutoCloseable {
         if (jta != null) {
             jta.run(other);
         }
-        if (baseline != null) {
-            baseline.warmUp(time);
-        }
+        variants.values().forEach(variant -> variant.warmUp(time));
     }
 
     private void warmUp(String route, Duration time) {
@@ -126,8 +131,9 @@ final class TransferFixture implements AutoCloseable {
 
     /** Measures one window of a transfer method after a ramp-up. */
     TransferSlice slice(Approach approach, Duration ramp, Duration window) {
-        if (approach == Approach.BASELINE && baseline != null) {
-            return baseline.slice(Approach.ASSENT, ramp, window);
+        TransferFixture variant = variants.get(approach);
+        if (variant != null) {
+            return variant.slice(Approach.ASSENT, ramp, window);
         }
         if (approach == Approach.JTA && jta != null) {
             jta.run(ramp);
@@ -165,20 +171,19 @@ final class TransferFixture implements AutoCloseable {
         return banks.auditSentence();
     }
 
-    /** Returns one sentence for each kind of failed transfer, including those of the baseline build. */
+    /** Returns one sentence for each kind of failed transfer, including those of the variants. */
     List<String> describeFailures() {
-        List<String> ofBaseline = baseline == null ? List.of() : baseline.describeFailures();
-        return Stream.concat(
-                        failures.describe().stream(),
-                        ofBaseline.stream().map(sentence -> "in the baseline build, " + sentence))
-                .toList();
+        List<String> sentences = new ArrayList<>(failures.describe());
+        variants.forEach((approach, variant) ->
+                variant.describeFailures().forEach(sentence -> sentences.add(approach.title() + ": " + sentence)));
+        return sentences;
     }
 
     /** Stops all processes. The databases stop last, because the others depend on them. */
     @Override
     public void close() throws IOException {
-        if (baseline != null) {
-            baseline.close();
+        for (TransferFixture variant : variants.values()) {
+            variant.close();
         }
         if (jta != null) {
             jta.close();
