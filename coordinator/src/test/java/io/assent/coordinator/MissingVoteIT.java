@@ -8,59 +8,16 @@ import static org.awaitility.Awaitility.await;
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import io.assent.launcher.Ports;
 import io.assent.protocol.api.ProblemType;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
-import org.springframework.test.annotation.DirtiesContext;
-import org.springframework.test.context.DynamicPropertyRegistry;
-import org.springframework.test.context.DynamicPropertySource;
-import org.springframework.test.context.TestConstructor;
 
 /** A client whose transaction aborts for want of a vote reads what the coordinator knows of the reason. */
-@SpringBootTest(classes = CoordinatorApplication.class, webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
-@TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
-@DirtiesContext
-class MissingVoteIT {
-
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
-    @TempDir
-    private static Path directory;
-
-    private static ScriptedParticipant participant;
-    private final Api api;
+class MissingVoteIT extends SingleNodeFixture {
 
     MissingVoteIT(@LocalServerPort int port) {
-        this.api = new Api(port);
-    }
-
-    @DynamicPropertySource
-    static void dataDirectory(DynamicPropertyRegistry registry) {
-        registry.add("assent.node.data-dir", () -> directory.resolve("data").toString());
-    }
-
-    @BeforeAll
-    static void start() {
-        participant = new ScriptedParticipant();
-    }
-
-    @BeforeEach
-    void awaitReady() {
-        await().atMost(PATIENCE)
-                .until(() -> api.get("/actuator/health/readiness").status() == 200);
-    }
-
-    @AfterAll
-    static void stop() {
-        participant.close();
+        super(port);
     }
 
     /** What endpoints do instead of replying, and what is said of it. */
@@ -86,7 +43,7 @@ class MissingVoteIT {
     void aVoteThatIsMissingSaysWhatItsEndpointDid() {
         Map<String, String> troubles = troubles();
         Map<String, String> ids = new LinkedHashMap<>();
-        troubles.keySet().forEach(endpoint -> ids.put(endpoint, commit(endpoint)));
+        troubles.keySet().forEach(endpoint -> ids.put(endpoint, commitWith(endpoint)));
 
         troubles.forEach((endpoint, did) -> {
             String path = "/v1/transactions/" + ids.get(endpoint);
@@ -101,7 +58,7 @@ class MissingVoteIT {
     }
 
     /** Asks for commit of one branch that votes, and one at this endpoint. */
-    private String commit(String endpoint) {
+    private String commitWith(String endpoint) {
         String id =
                 api.post("/v1/transactions", "{'timeout':'PT3S'}").expect(201).text("/id");
         api.post(
