@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.RaftNode;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
 import java.net.URI;
@@ -38,7 +38,7 @@ import org.springframework.util.FileSystemUtils;
  * tell what was committed before, end what was owed, and guess nothing of what came later (D4).
  */
 @Tag("D4")
-@SystemTest
+@FullTierTest
 class RestoredClusterIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

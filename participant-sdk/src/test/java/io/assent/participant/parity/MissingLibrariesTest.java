@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.WorkOutsideBranchException;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -25,7 +25,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 
 /** Starts a service in a class loader that lacks optional libraries. It must be safe, or must not start. */
-@SystemTest
+@FullTierTest
 class MissingLibrariesTest {
 
     private static final String CLIENTS_AND_TOOLS =

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
 import io.assent.system.BankRequests;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The bank of each release works with the current coordinator in each security mode that the release supported. */
-@SystemTest
+@FullTierTest
 class ReleasedSecurityIT {
 
     private static final String SUFFIX = "-0123456789abcdef0123456789abcdef";

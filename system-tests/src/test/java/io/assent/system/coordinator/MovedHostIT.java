@@ -7,7 +7,7 @@ import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -39,7 +39,7 @@ import tools.jackson.databind.node.ObjectNode;
  * but gets a new address.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs more than one loopback address")
-@SystemTest
+@FullTierTest
 class MovedHostIT {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();

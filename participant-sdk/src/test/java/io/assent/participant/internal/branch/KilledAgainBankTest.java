@@ -6,8 +6,8 @@ import static io.assent.participant.internal.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Member;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A participant is killed, settles a prepared branch after its start, and is killed again. H2 keeps the name of a branch
  * that was settled after a restart, and lists under it whatever runs in its place at the next kill (section 1.8).
  */
-@SystemTest
+@FullTierTest
 class KilledAgainBankTest {
 
     private static final Duration SOON = Duration.ofSeconds(90);
