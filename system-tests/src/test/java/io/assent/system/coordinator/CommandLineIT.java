@@ -6,6 +6,7 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
@@ -41,6 +42,7 @@ class CommandLineIT {
     }
 
     @Test
+    @FullTierTest
     void anUnpackedCoordinatorStartsWithItsOptions() throws IOException {
         Path home = directory.resolve("with a space");
         Command.of(

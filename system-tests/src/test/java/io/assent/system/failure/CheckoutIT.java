@@ -12,8 +12,8 @@ import io.assent.demo.cluster.ShopClient;
 import io.assent.launcher.Polling;
 import io.assent.launcher.RedisServer;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
 import io.assent.system.KafkaBroker;
 import io.assent.system.RequiredProgram;
@@ -42,7 +42,7 @@ import org.springframework.web.client.RestClientException;
  * Runs the sample shop's orders over PostgreSQL, MariaDB, a directory, Redis, Kafka and an unreliable payment provider,
  * under all protocols, while both services and the coordinators are killed.
  */
-@SystemTest
+@FullTierTest
 class CheckoutIT {
 
     private static final int CLIENTS = 3;
