@@ -329,7 +329,7 @@ final class FakeGroup implements Group {
     }
 
     @Override
-    public OutcomeReader.Answer outcome(TransactionId id) {
+    public OutcomeReader.Result outcome(TransactionId id) {
         return OutcomeReader.read(state, leadership.ready() ? new Table() : null, id);
     }
 

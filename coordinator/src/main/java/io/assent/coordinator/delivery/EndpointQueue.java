@@ -286,7 +286,7 @@ final class EndpointQueue {
             backlog.requeue(pending);
             return () -> listener.failed(message, describeFailure(route, result.error(), pending.attempts()));
         }
-        if (reply != null && message.isAnsweredBy(reply)) {
+        if (reply != null && message.acceptsReply(reply)) {
             backlog.markReplied(pending);
             return () -> listener.replied(message, reply);
         }

@@ -118,7 +118,7 @@ public interface Group {
      * Returns a view of a transaction whose outcome this node has proved. Falls back to that outcome alone if no
      * details are available.
      */
-    default Transaction show(TransactionId id, OutcomeReader.Answer knownOutcome) {
+    default Transaction show(TransactionId id, OutcomeReader.Result knownOutcome) {
         Transaction shown = show(id);
         return shown == null || shown.outcome() == null ? Transaction.finished(id, knownOutcome) : shown;
     }
@@ -137,7 +137,7 @@ public interface Group {
     Stream<Listed> ended();
 
     /** Returns what this node can prove about a transaction's outcome (rules U1 to U5). */
-    OutcomeReader.Answer outcome(TransactionId id);
+    OutcomeReader.Result outcome(TransactionId id);
 
     /** Returns the replicated state as applied on this node. */
     GroupState state();

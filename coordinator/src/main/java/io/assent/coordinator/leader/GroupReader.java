@@ -38,7 +38,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         if (status instanceof TransactionStatus.Open open) {
             return Transaction.of(open.transaction());
         }
-        OutcomeReader.Answer outcome = OutcomeReader.read(state, table, id);
+        OutcomeReader.Result outcome = OutcomeReader.read(state, table, id);
         return switch (outcome.status()) {
             case COMMITTED, ABORTED -> Transaction.finished(id, outcome);
             case PENDING, EXPIRED, NEVER_ISSUED -> null;
@@ -53,16 +53,16 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
                 : entry.timeline().read();
     }
 
-    OutcomeReader.Answer outcome(TransactionId id) {
+    OutcomeReader.Result outcome(TransactionId id) {
         TransactionTable.Entry entry = table == null ? null : table.get(id);
         Outcome outcome = entry == null ? null : entry.role().outcome();
         if (entry == null || outcome == null) {
             return OutcomeReader.read(state, table, id);
         }
         return outcome == Outcome.COMMITTED
-                ? new OutcomeReader.Answer(
+                ? new OutcomeReader.Result(
                         Status.COMMITTED, null, MemberVote.of(entry.role().members()))
-                : new OutcomeReader.Answer(Status.ABORTED, entry.role().reason(), List.of());
+                : new OutcomeReader.Result(Status.ABORTED, entry.role().reason(), List.of());
     }
 
     /** Streams the unfinished transactions. */

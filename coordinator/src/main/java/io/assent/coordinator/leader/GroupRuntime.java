@@ -300,7 +300,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public OutcomeReader.Answer outcome(TransactionId id) {
+    public OutcomeReader.Result outcome(TransactionId id) {
         return reader().outcome(id);
     }
 

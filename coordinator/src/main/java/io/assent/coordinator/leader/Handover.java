@@ -164,7 +164,7 @@ final class Handover {
     }
 
     private static boolean isIdleAndTransferable(CoordinatorRole role) {
-        return role.phase() == Phase.ACTIVE && role.passOn() != null;
+        return role.phase() == Phase.ACTIVE && role.handOver() != null;
     }
 
     /** Completes the held requests with {@code LEADER_CHANGED}, which routes them to the next leader. */
@@ -190,7 +190,7 @@ final class Handover {
             return;
         }
         if (stage == Stage.DRAINING && isDrained(now - stageSince)) {
-            passOn();
+            persistOpenTransactions();
         }
         if (stage == Stage.PASSING_ON) {
             unlogged.removeIf(id -> !table.contains(id) || context.log().state().open(id) != null);
@@ -212,11 +212,11 @@ final class Handover {
                         .allMatch(role -> role.outcome() != null || isIdleAndTransferable(role));
     }
 
-    private void passOn() {
+    private void persistOpenTransactions() {
         enter(Stage.PASSING_ON);
         List<TransactionId> endangered = new ArrayList<>();
         for (TransactionTable.Entry entry : List.copyOf(table.entries())) {
-            Step step = entry.role().passOn();
+            Step step = entry.role().handOver();
             if (step != null) {
                 driver.advance(entry, step);
                 unlogged.add(entry.role().id());

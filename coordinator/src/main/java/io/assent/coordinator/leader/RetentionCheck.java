@@ -29,7 +29,7 @@ final class RetentionCheck {
             return Optional.empty();
         }
         nextCheckAt = now + intervalMillis;
-        Horizon target = Forgetting.wanted(state, table, now, retentionMillis);
+        Horizon target = Forgetting.target(state, table, now, retentionMillis);
         return Forgetting.record(state, table, protocols.limitHorizon(target, now), now);
     }
 }

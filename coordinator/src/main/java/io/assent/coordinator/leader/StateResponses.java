@@ -55,7 +55,7 @@ final class StateResponses {
 
     /** Returns the response to a request for a transaction that is neither in the table nor open in the log. */
     LeaderAnswer forRequest(Request.OfTransaction request) {
-        OutcomeReader.Answer outcome = reader.outcome(request.id());
+        OutcomeReader.Result outcome = reader.outcome(request.id());
         return switch (outcome.status()) {
             case PENDING -> LeaderAnswer.Plain.LEADER_CHANGED;
             case EXPIRED -> LeaderAnswer.Plain.EXPIRED;
@@ -72,7 +72,7 @@ final class StateResponses {
     }
 
     private static @Nullable RequestRefusal rejectionOf(
-            Request.OfTransaction request, OutcomeReader.Answer known, Transaction transaction) {
+            Request.OfTransaction request, OutcomeReader.Result known, Transaction transaction) {
         boolean committed = transaction.outcome() == Outcome.COMMITTED;
         return switch (request) {
             case Request.Enlist enlist -> RequestRefusal.NOT_ACTIVE;
@@ -86,7 +86,7 @@ final class StateResponses {
 
     /** Returns whether a resolution is consistent with the retained state, so that a retry gets the same response. */
     private static boolean isResolved(
-            CoordinatorEvent.Resolved resolution, OutcomeReader.Answer known, Transaction transaction) {
+            CoordinatorEvent.Resolved resolution, OutcomeReader.Result known, Transaction transaction) {
         boolean alreadyResolved = transaction.heuristics().stream()
                 .anyMatch(h -> h.resolved() && h.participant().equals(resolution.participant()));
         boolean isMember = transaction.outcome() == Outcome.ABORTED // An abort retains no member list.

@@ -216,7 +216,7 @@ public record Transaction(
     }
 
     /** Creates a view of a finished transaction from its retained outcome alone. */
-    public static Transaction finished(TransactionId id, OutcomeReader.Answer outcome) {
+    public static Transaction finished(TransactionId id, OutcomeReader.Result outcome) {
         boolean committed = outcome.status() == OutcomeReader.Status.COMMITTED;
         return new Transaction(
                 id,

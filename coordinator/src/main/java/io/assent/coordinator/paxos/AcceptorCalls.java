@@ -73,7 +73,7 @@ final class AcceptorCalls {
         if (acceptors == null || index < 0) {
             retryCounts.remove(pendingCall);
         } else {
-            registry.ask(
+            registry.send(
                     acceptors.acceptors().get(index),
                     pendingCall.call().request(),
                     reply -> handleReply(pendingCall, reply));

@@ -82,7 +82,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
 
     /** Sends a request once. The callback runs on the event loop with the reply, or with null on failure. */
     @Override
-    public void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> response) {
+    public void send(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> response) {
         onEventLoop(acceptors.ask(to, request), response);
     }
 

@@ -170,7 +170,7 @@ public final class PaxosCommit implements CommitProtocol {
     }
 
     private void search(AcceptorList.Entry acceptor, @Nullable TransactionId after) {
-        registry.ask(acceptor, new AcceptorRequest.ListUnlearned(after, PAGE_SIZE), reply -> {
+        registry.send(acceptor, new AcceptorRequest.ListUnlearned(after, PAGE_SIZE), reply -> {
             if (reply instanceof AcceptorReply.Unlearned page) {
                 page.held().forEach(leader::recover);
                 if (page.held().size() == PAGE_SIZE) {

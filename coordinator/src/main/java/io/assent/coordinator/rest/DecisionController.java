@@ -125,7 +125,7 @@ final class DecisionController {
 
     /** Returns the outcome that this node can prove (rules U1 and U3). A decision is final even without a leader. */
     private static Optional<LeaderAnswer> provenResult(Decision decision, Group group) {
-        OutcomeReader.Answer outcome = group.outcome(decision.id());
+        OutcomeReader.Result outcome = group.outcome(decision.id());
         return switch (outcome.status()) {
             case COMMITTED, ABORTED -> {
                 Transaction known = group.show(decision.id(), outcome);

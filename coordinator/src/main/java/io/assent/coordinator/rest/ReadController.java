@@ -90,7 +90,7 @@ final class ReadController {
         if (read.group().state().founded() == null) {
             return Optional.empty(); // An empty replica does not even know the group's incarnation.
         }
-        OutcomeReader.Answer outcome = read.group().outcome(read.id());
+        OutcomeReader.Result outcome = read.group().outcome(read.id());
         return switch (outcome.status()) {
             case COMMITTED, ABORTED -> {
                 Transaction known = read.group().show(read.id(), outcome);

@@ -109,7 +109,7 @@ public sealed interface CoordinatorEvent {
             @Nullable OpenTransaction current) implements CoordinatorEvent {}
 
     /** A replica responded to a {@link ReplicaRequest}. */
-    record ReplicaReplied(ReplicaRequest request, ReplicaRequest.Answer answer) implements CoordinatorEvent {}
+    record ReplicaReplied(ReplicaRequest request, ReplicaRequest.Response response) implements CoordinatorEvent {}
 
     /**
      * The leader read the transaction's status from its applied state, because records from an earlier leader may have

@@ -70,7 +70,7 @@ public interface CoordinatorRole {
      * Returns the step that writes this undecided transaction to the log, so that a later leader continues it. The step
      * has no records if they were submitted earlier. Returns null if a later leader could not continue the transaction.
      */
-    default @Nullable Step passOn() {
+    default @Nullable Step handOver() {
         return null;
     }
 

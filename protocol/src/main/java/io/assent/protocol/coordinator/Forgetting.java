@@ -25,7 +25,7 @@ public final class Forgetting {
      * @param now the current time in epoch milliseconds, according to the leader's clock
      * @param retentionMillis the minimum age at which a transaction may be forgotten
      */
-    public static Horizon wanted(GroupState state, LeaderTable table, long now, long retentionMillis) {
+    public static Horizon target(GroupState state, LeaderTable table, long now, long retentionMillis) {
         Horizon oldestUnfinished = oldestUnfinished(state, table);
         return state.marks().stream()
                 .filter(mark -> mark.at() <= now - retentionMillis)

@@ -68,7 +68,7 @@ public record Participation(
      * Checks a commit request that is retried while votes are being collected. The transaction must abort if the
      * request lists different branches or hands over a NO vote.
      */
-    public static Participation repeat(CoordinatorRole role, @Nullable List<CommitMember> branches) {
+    public static Participation ofRetry(CoordinatorRole role, @Nullable List<CommitMember> branches) {
         List<Member> members = role.members();
         boolean same = branches == null
                 || CommitMember.haveSameParticipants(branches, members)

@@ -10,5 +10,5 @@ public interface ReplicaRequest {
     String replica();
 
     /** A replica's response to a request. */
-    interface Answer {}
+    interface Response {}
 }

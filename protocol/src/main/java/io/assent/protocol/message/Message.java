@@ -29,7 +29,7 @@ public sealed interface Message {
     }
 
     /** Returns whether the given reply completes this message, so that it need not be retried. */
-    boolean isAnsweredBy(Reply reply);
+    boolean acceptsReply(Reply reply);
 
     /** Returns the transaction's commit protocol. */
     default Protocol protocol() {
@@ -72,7 +72,7 @@ public sealed interface Message {
         }
 
         @Override
-        public boolean isAnsweredBy(Reply reply) {
+        public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.Voted;
         }
     }
@@ -80,7 +80,7 @@ public sealed interface Message {
     /** Instructs the branch to persist that the decision is commit, without committing yet (THREE_PHASE). */
     record PreCommit(TransactionId transaction, String branch, long term, List<Member> members) implements Message {
         @Override
-        public boolean isAnsweredBy(Reply reply) {
+        public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.Acknowledged;
         }
     }
@@ -88,7 +88,7 @@ public sealed interface Message {
     /** Announces that the transaction committed with the given members. A branch that is not one of them rolls back. */
     record Commit(TransactionId transaction, String branch, long term, List<Member> members) implements Message {
         @Override
-        public boolean isAnsweredBy(Reply reply) {
+        public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.Acknowledged || reply instanceof Reply.Heuristic;
         }
     }
@@ -101,7 +101,7 @@ public sealed interface Message {
             @Nullable String token,
             @Nullable Integer calls) implements Message {
         @Override
-        public boolean isAnsweredBy(Reply reply) {
+        public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.OutcomeReported;
         }
     }
@@ -109,7 +109,7 @@ public sealed interface Message {
     /** Announces that the transaction aborted. */
     record Abort(TransactionId transaction, String branch, long term) implements Message {
         @Override
-        public boolean isAnsweredBy(Reply reply) {
+        public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.Acknowledged
                     || reply instanceof Reply.Heuristic
                     || reply instanceof Reply.Expired;
@@ -130,7 +130,7 @@ public sealed interface Message {
             boolean fence,
             @Nullable String from) implements Message {
         @Override
-        public boolean isAnsweredBy(Reply reply) {
+        public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.StateReported state
                     && switch (state.state()) {
                         case PREPARED, PRE_COMMITTED, COMMITTED, ABORTED -> true;

@@ -101,16 +101,16 @@ public sealed interface BranchAction {
 
     /**
      * Sends each peer an INQUIRE on behalf of this branch, provided that peer queries are enabled. Replies arrive as
-     * {@link BranchEvent.PeerAnswered} events, and the branch does not wait for them.
+     * {@link BranchEvent.PeerReplied} events, and the branch does not wait for them.
      *
      * @param term the term in which the member list was received; replies count only while no later term is known
      */
-    record AskPeers(List<Member> peers, long term) implements BranchAction {
-        public AskPeers {
+    record QueryPeers(List<Member> peers, long term) implements BranchAction {
+        public QueryPeers {
             peers = List.copyOf(peers);
         }
     }
 
     /** Counts the notice, and raises an alert if {@link Notice#isAlert} is true. */
-    record Note(Notice notice) implements BranchAction {}
+    record ReportNotice(Notice notice) implements BranchAction {}
 }

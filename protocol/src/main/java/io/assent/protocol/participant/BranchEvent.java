@@ -184,11 +184,11 @@ public sealed interface BranchEvent {
     record OutcomeNotLearned(boolean coordinatorReachable) implements BranchEvent {}
 
     /**
-     * A peer replied to {@link BranchAction.AskPeers} (THREE_PHASE).
+     * A peer replied to {@link BranchAction.QueryPeers} (THREE_PHASE).
      *
      * @param term the term given in the query
      */
-    record PeerAnswered(long term, Reply.StateReported state) implements BranchEvent {}
+    record PeerReplied(long term, Reply.StateReported state) implements BranchEvent {}
 
     /**
      * The branch has been pre-committed on this instance for twice the coordinator's PRE_COMMIT timeout. Every

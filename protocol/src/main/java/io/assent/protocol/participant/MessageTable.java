@@ -286,6 +286,6 @@ final class MessageTable {
     private BranchStep reportHeuristic(HeuristicKind kind, Notice notice) {
         return branch.emit(
                 new BranchAction.Reply(new Reply.Heuristic(branch.transaction(), branch.participant(), kind)),
-                new BranchAction.Note(notice));
+                new BranchAction.ReportNotice(notice));
     }
 }

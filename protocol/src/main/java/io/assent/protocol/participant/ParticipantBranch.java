@@ -234,7 +234,7 @@ public record ParticipantBranch(
     }
 
     BranchStep emitNotice(Notice notice) {
-        return emit(new BranchAction.Note(notice));
+        return emit(new BranchAction.ReportNotice(notice));
     }
 
     BranchStep reply(Reply reply) {

@@ -54,7 +54,7 @@ final class ParticipantRole {
             case BranchEvent.FoundPrepared e -> onFoundPrepared(e);
             case BranchEvent.OutcomeLearned e -> onOutcomeLearned(e.outcome());
             case BranchEvent.OutcomeNotLearned e -> onLookupFailed(e.coordinatorReachable());
-            case BranchEvent.PeerAnswered e -> onPeerReply(e.term(), e.state());
+            case BranchEvent.PeerReplied e -> onPeerReply(e.term(), e.state());
             case BranchEvent.PreCommitTimedOut e -> onPreCommitTimeout();
 
             case BranchEvent.UnitEnded e -> onUnitEnded(e);
@@ -183,7 +183,7 @@ final class ParticipantRole {
         // If the terms differ, a later leader is active or the members at the time of the vote are unknown.
         return votedTerm != branch.seenTerm() || peers.isEmpty()
                 ? branch.emit()
-                : branch.emit(new BranchAction.AskPeers(peers, votedTerm));
+                : branch.emit(new BranchAction.QueryPeers(peers, votedTerm));
     }
 
     /**

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * An acceptor's reply to an {@link AcceptorRequest}. A reply is sent only after all records that the acceptor has
  * written so far are durable.
  */
-public sealed interface AcceptorReply extends ReplicaRequest.Answer {
+public sealed interface AcceptorReply extends ReplicaRequest.Response {
 
     /** Phase 2b of ballot 0: the participant list (J) and the given votes are accepted. */
     record VotesAccepted(TransactionId transaction, Registered registered, List<String> prepared)

@@ -46,7 +46,7 @@ public final class ForgetFence {
         AcceptorList.@Nullable Entry own(AcceptorList acceptors);
 
         /** Sends a request once and passes the reply to the callback, or null if no reply arrives. */
-        void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> answer);
+        void send(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> callback);
     }
 
     /** Recovers the outcome of a transaction by using the ballot of a seal. */
@@ -200,14 +200,14 @@ public final class ForgetFence {
         if (own == null) {
             return; // A replica outside the list has no ballot. Storage mismatches are reported to the operator.
         }
-        access.ask(own, new AcceptorRequest.TakeRounds(minRound, 1), reply -> {
+        access.send(own, new AcceptorRequest.TakeRounds(minRound, 1), reply -> {
             if (reply instanceof AcceptorReply.RoundsTaken taken) {
                 Ballot ballot = Ballot.of(range.acceptors(), taken.first(), own.id());
                 AcceptorRequest.Seal seal =
                         new AcceptorRequest.Seal(incarnation, range.fromTerm(), range.to(), table.term(), ballot);
                 range.acceptors()
                         .acceptors()
-                        .forEach(acceptor -> access.ask(
+                        .forEach(acceptor -> access.send(
                                 acceptor, seal, response -> onSealReply(attempt, range, acceptor, response)));
             }
         });

@@ -67,7 +67,7 @@ final class PaxosTransition {
             case CoordinatorEvent.Replied e -> onReply(e.sent(), e.reply());
             case CoordinatorEvent.TimerFired e -> onTimer(e);
             case CoordinatorEvent.ReplicaReplied e -> {
-                if (e.request() instanceof AcceptorCall call && e.answer() instanceof AcceptorReply reply) {
+                if (e.request() instanceof AcceptorCall call && e.response() instanceof AcceptorReply reply) {
                     onAcceptorReply(call, reply);
                 }
             }

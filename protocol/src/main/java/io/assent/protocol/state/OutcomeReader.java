@@ -56,14 +56,14 @@ public final class OutcomeReader {
      * @param reason the abort reason if the abort was inferred from the transaction's absence, otherwise null
      * @param members the members and their votes if the transaction committed, otherwise empty
      */
-    public record Answer(Status status, @Nullable AbortReason reason, List<MemberVote> members) {
+    public record Result(Status status, @Nullable AbortReason reason, List<MemberVote> members) {
 
-        private static Answer of(Status status) {
-            return new Answer(status, null, List.of());
+        private static Result of(Status status) {
+            return new Result(status, null, List.of());
         }
 
-        private static Answer aborted(AbortReason.@Nullable Code code) {
-            return new Answer(Status.ABORTED, code == null ? null : AbortReason.of(code), List.of());
+        private static Result aborted(AbortReason.@Nullable Code code) {
+            return new Result(Status.ABORTED, code == null ? null : AbortReason.of(code), List.of());
         }
 
         /**
@@ -98,7 +98,7 @@ public final class OutcomeReader {
      * @param state the applied state of a replica
      * @param table the table of this node's leader if it has not been replaced yet, or null if there is none
      */
-    public static Answer read(GroupState state, @Nullable BirthTable table, TransactionId id) {
+    public static Result read(GroupState state, @Nullable BirthTable table, TransactionId id) {
         // Read the table before the state, because a transaction moves from the table to the state (U2).
         boolean birthLeader = table != null && table.term() == id.birthTerm() && state.isOfThisIncarnation(id);
         boolean issued = birthLeader && table != null && id.sequence() <= table.issuedSequence();
@@ -107,28 +107,28 @@ public final class OutcomeReader {
             case TransactionStatus.Open open -> ofOpen(open.transaction());
             case TransactionStatus.Finished finished ->
                 finished.outcome() == Outcome.COMMITTED
-                        ? new Answer(Status.COMMITTED, null, finished.members())
-                        : Answer.aborted(null);
-            case TransactionStatus.Expired expired -> Answer.of(Status.EXPIRED);
+                        ? new Result(Status.COMMITTED, null, finished.members())
+                        : Result.aborted(null);
+            case TransactionStatus.Expired expired -> Result.of(Status.EXPIRED);
             case TransactionStatus.Absent absent -> {
                 boolean termEnded = absent.lastTerm() > id.birthTerm();
                 if (id.protocol().asksAcceptors() ? absent.cannotCommit() : termEnded) {
-                    yield Answer.aborted(termEnded ? AbortReason.Code.COORDINATOR_LOST : AbortReason.Code.PRESUMED);
+                    yield Result.aborted(termEnded ? AbortReason.Code.COORDINATOR_LOST : AbortReason.Code.PRESUMED);
                 }
                 if (!birthLeader || inTable) {
-                    yield Answer.of(Status.PENDING);
+                    yield Result.of(Status.PENDING);
                 }
-                yield issued ? Answer.aborted(AbortReason.Code.PRESUMED) : Answer.of(Status.NEVER_ISSUED);
+                yield issued ? Result.aborted(AbortReason.Code.PRESUMED) : Result.of(Status.NEVER_ISSUED);
             }
         };
     }
 
-    private static Answer ofOpen(OpenTransaction transaction) {
+    private static Result ofOpen(OpenTransaction transaction) {
         return switch (transaction.phase()) {
-            case ENROLLED, ONE_PHASE -> Answer.of(Status.PENDING);
-            case ABORTED -> Answer.aborted(null);
+            case ENROLLED, ONE_PHASE -> Result.of(Status.PENDING);
+            case ABORTED -> Result.aborted(null);
             case COMMITTED ->
-                new Answer(
+                new Result(
                         Status.COMMITTED,
                         null,
                         MemberVote.of(transaction.members() == null ? List.of() : transaction.members()));

@@ -83,8 +83,8 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
     }
 
     @Override
-    public @Nullable Step passOn() {
-        Step logged = decision.passOn();
+    public @Nullable Step handOver() {
+        Step logged = decision.handOver();
         return logged == null
                 ? null
                 : step(

@@ -126,7 +126,7 @@ public record TwoPhaseCoordinator(
      * later leader must not commit without those branches (L9).
      */
     @Override
-    public @Nullable Step passOn() {
+    public @Nullable Step handOver() {
         boolean frozen = phase == Phase.PREPARING;
         if (!frozen && !(phase == Phase.ACTIVE && members.isEmpty())) {
             return null;

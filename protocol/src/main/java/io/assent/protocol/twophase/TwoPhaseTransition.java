@@ -116,7 +116,7 @@ final class TwoPhaseTransition {
         switch (phase) {
             case ADOPTING -> refusal = RequestRefusal.ADOPTING;
             case ACTIVE -> freeze(branches);
-            case PREPARING -> applyParticipation(Participation.repeat(before, branches));
+            case PREPARING -> applyParticipation(Participation.ofRetry(before, branches));
             case DECIDING, DELEGATING, DELEGATED, RECORDING, PRE_COMMITTING, COMMITTING, COMMITTED -> {
                 if (branches != null && !CommitMember.haveSameParticipants(branches, members)) {
                     refusal = RequestRefusal.BRANCH_MISMATCH;

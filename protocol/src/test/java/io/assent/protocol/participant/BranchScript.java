@@ -131,7 +131,7 @@ final class BranchScript {
     }
 
     BranchScript notes(Notice notice) {
-        return does(new BranchAction.Note(notice));
+        return does(new BranchAction.ReportNotice(notice));
     }
 
     BranchScript finds(Facts facts) {

@@ -73,7 +73,7 @@ class MessageTableTest {
                     .on(FactsRead.of(Facts.NONE))
                     .does(new ReadFacts(true))
                     .on(FactsRead.of(Facts.NONE))
-                    .does(heuristic(HeuristicKind.HAZARD), new BranchAction.Note(Notice.COMMIT_WITHOUT_FACTS));
+                    .does(heuristic(HeuristicKind.HAZARD), new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
         }
 
         @Test
@@ -331,7 +331,7 @@ class MessageTableTest {
 
         @Test
         void abortIsAnsweredWithAHeuristicAndAnAlert_P11() {
-            BranchAction alert = new BranchAction.Note(Notice.ABORT_AFTER_COMMIT);
+            BranchAction alert = new BranchAction.ReportNotice(Notice.ABORT_AFTER_COMMIT);
             committed().hears(BranchScript.abort()).does(heuristic(HeuristicKind.COMMIT), alert);
         }
 
@@ -358,7 +358,7 @@ class MessageTableTest {
 
         @Test
         void commitIsAnsweredWithAHeuristicAndAnAlert_P11() {
-            BranchAction alert = new BranchAction.Note(Notice.COMMIT_AFTER_ABORT);
+            BranchAction alert = new BranchAction.ReportNotice(Notice.COMMIT_AFTER_ABORT);
             aborted().hears(commit()).does(heuristic(HeuristicKind.ROLLBACK), alert);
         }
 

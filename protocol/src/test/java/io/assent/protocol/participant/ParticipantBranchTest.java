@@ -136,7 +136,7 @@ class ParticipantBranchTest {
                     .findsNothing()
                     .on(new RollbackEnded())
                     .on(new TombstoneEnded(TombstoneResult.COMMITTED))
-                    .does(heuristic(HeuristicKind.COMMIT), new BranchAction.Note(Notice.ABORT_AFTER_COMMIT));
+                    .does(heuristic(HeuristicKind.COMMIT), new BranchAction.ReportNotice(Notice.ABORT_AFTER_COMMIT));
         }
 
         @Test
@@ -163,7 +163,7 @@ class ParticipantBranchTest {
                     .does(new ReadFacts(true))
                     .on(FactsRead.of(Facts.NONE))
                     .on(FactsRead.of(Facts.NONE))
-                    .does(heuristic(HeuristicKind.HAZARD), new BranchAction.Note(Notice.COMMIT_WITHOUT_FACTS));
+                    .does(heuristic(HeuristicKind.HAZARD), new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
         }
 
         @Test

@@ -24,7 +24,7 @@ import io.assent.protocol.participant.BranchEvent.DeadlinePassed;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
 import io.assent.protocol.participant.BranchEvent.OutcomeLearned;
 import io.assent.protocol.participant.BranchEvent.OutcomeNotLearned;
-import io.assent.protocol.participant.BranchEvent.PeerAnswered;
+import io.assent.protocol.participant.BranchEvent.PeerReplied;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.util.List;
@@ -118,7 +118,7 @@ class PaxosCommitBranchTest {
     @Test
     void whatAPeerSaysCountsForNothing_T1() {
         Reply.StateReported told = new Reply.StateReported(T, "bank-b", BranchState.COMMITTED, List.of(BANK, "bank-b"));
-        BranchScript prepared = prepared().on(new PeerAnswered(TERM, told)).does();
+        BranchScript prepared = prepared().on(new PeerReplied(TERM, told)).does();
         assertThat(prepared.branch().isInDoubt()).isTrue();
     }
 

@@ -13,9 +13,9 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
-import io.assent.protocol.participant.BranchAction.AskPeers;
 import io.assent.protocol.participant.BranchAction.CommitPrepared;
 import io.assent.protocol.participant.BranchAction.EndAndPrepare;
+import io.assent.protocol.participant.BranchAction.QueryPeers;
 import io.assent.protocol.participant.BranchAction.WriteKnown;
 import io.assent.protocol.participant.BranchEvent.CommitEnded;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
@@ -23,7 +23,7 @@ import io.assent.protocol.participant.BranchEvent.KnownWritten;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
 import io.assent.protocol.participant.BranchEvent.OutcomeLearned;
 import io.assent.protocol.participant.BranchEvent.OutcomeNotLearned;
-import io.assent.protocol.participant.BranchEvent.PeerAnswered;
+import io.assent.protocol.participant.BranchEvent.PeerReplied;
 import io.assent.protocol.participant.BranchEvent.PreCommitTimedOut;
 import io.assent.protocol.participant.BranchEvent.PrepareEnded;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
@@ -109,8 +109,8 @@ class ThreePhaseBranchTest {
         return new BranchAction.Reply(new Reply.StateReported(T, BANK, state, List.of(participants)));
     }
 
-    private static PeerAnswered peer(BranchState state, String... participants) {
-        return new PeerAnswered(TERM, new Reply.StateReported(T, "bank-b", state, List.of(participants)));
+    private static PeerReplied peer(BranchState state, String... participants) {
+        return new PeerReplied(TERM, new Reply.StateReported(T, "bank-b", state, List.of(participants)));
     }
 
     @Test
@@ -283,7 +283,7 @@ class ThreePhaseBranchTest {
         @Test
         void neverDecidesAlone_T2() {
             BranchScript script = prepared().on(new OutcomeNotLearned(false)).finds(Facts.PREPARED);
-            script.does(new AskPeers(PEERS, TERM));
+            script.does(new QueryPeers(PEERS, TERM));
             script.on(peer(BranchState.PREPARED)).does();
             script.on(peer(BranchState.UNKNOWN)).does();
             script.on(peer(BranchState.NOT_VOTED)).does();
@@ -301,7 +301,7 @@ class ThreePhaseBranchTest {
                     .on(new BranchEvent.DeadlinePassed())
                     .on(new OutcomeNotLearned(true))
                     .finds(Facts.PREPARED)
-                    .does(new AskPeers(PEERS, TERM));
+                    .does(new QueryPeers(PEERS, TERM));
         }
 
         @Test
@@ -362,7 +362,7 @@ class ThreePhaseBranchTest {
             Message later = new Message.Prepare(T, BANK, TERM + 1, J, 10_000, TOKEN, 1);
             BranchScript script = prepared().hears(later).does(YES);
             script.on(peer(BranchState.ABORTED)).does();
-            script.on(new OutcomeNotLearned(false)).finds(Facts.PREPARED).does(new AskPeers(PEERS, TERM + 1));
+            script.on(new OutcomeNotLearned(false)).finds(Facts.PREPARED).does(new QueryPeers(PEERS, TERM + 1));
         }
 
         @Test
@@ -393,7 +393,7 @@ class ThreePhaseBranchTest {
         void ofTwoPhaseCommitAsksNobody_T1() {
             BranchScript.prepared().on(new OutcomeNotLearned(false)).does();
             BranchScript.prepared()
-                    .on(new PeerAnswered(
+                    .on(new PeerReplied(
                             TERM, new Reply.StateReported(BranchScript.T, "bank-b", BranchState.ABORTED, List.of())))
                     .does();
         }

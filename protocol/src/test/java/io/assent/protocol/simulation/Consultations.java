@@ -109,7 +109,7 @@ final class Consultations {
         }
 
         @Override
-        public void ask(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> answer) {
+        public void send(AcceptorList.Entry to, AcceptorRequest request, Consumer<@Nullable AcceptorReply> answer) {
             Consultations.this.ask(to.id(), request, reply -> {
                 if (leader.isAlive()) {
                     answer.accept(reply);

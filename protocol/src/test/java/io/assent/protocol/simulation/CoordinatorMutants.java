@@ -56,12 +56,12 @@ final class CoordinatorMutants {
 
     static final class AbsentMeansAborted extends Seams {
         @Override
-        OutcomeReader.Answer read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
-            OutcomeReader.Answer answer = super.read(state, table, id);
+        OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
+            OutcomeReader.Result answer = super.read(state, table, id);
             boolean absent = state.founded() != null && state.read(id) instanceof TransactionStatus.Absent;
             boolean here = table != null && table.contains(id);
             return answer.status() == Status.PENDING && absent && !here
-                    ? new OutcomeReader.Answer(Status.ABORTED, null, List.of())
+                    ? new OutcomeReader.Result(Status.ABORTED, null, List.of())
                     : answer;
         }
     }
@@ -143,7 +143,7 @@ final class CoordinatorMutants {
 
     static final class ReadOnlyMembersCommit extends Seams {
         @Override
-        Status forBranch(OutcomeReader.Answer answer, String participant) {
+        Status forBranch(OutcomeReader.Result answer, String participant) {
             boolean member = answer.members().stream()
                     .anyMatch(m -> m.participant().equals(participant) && m.vote() == Vote.READ_ONLY);
             return answer.status() == Status.COMMITTED && member
@@ -154,7 +154,7 @@ final class CoordinatorMutants {
 
     static final class OutsidersCommit extends Seams {
         @Override
-        Status forBranch(OutcomeReader.Answer answer, String participant) {
+        Status forBranch(OutcomeReader.Result answer, String participant) {
             boolean member =
                     answer.members().stream().anyMatch(m -> m.participant().equals(participant));
             return answer.status() == Status.COMMITTED && !member
@@ -247,21 +247,21 @@ final class CoordinatorMutants {
 
     static final class OutcomeOverlooked extends Seams {
         @Override
-        OutcomeReader.Answer read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
+        OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
             boolean overlooked =
                     state.read(id) instanceof TransactionStatus.Finished && state.lastTerm() > id.birthTerm();
             return overlooked
-                    ? new OutcomeReader.Answer(Status.ABORTED, null, List.of())
+                    ? new OutcomeReader.Result(Status.ABORTED, null, List.of())
                     : super.read(state, table, id);
         }
     }
 
     static final class ForgottenMeansAborted extends Seams {
         @Override
-        OutcomeReader.Answer read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
-            OutcomeReader.Answer answer = super.read(state, table, id);
+        OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
+            OutcomeReader.Result answer = super.read(state, table, id);
             return answer.status() == Status.EXPIRED
-                    ? new OutcomeReader.Answer(Status.ABORTED, null, List.of())
+                    ? new OutcomeReader.Result(Status.ABORTED, null, List.of())
                     : answer;
         }
     }

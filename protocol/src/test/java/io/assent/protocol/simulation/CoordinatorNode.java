@@ -287,7 +287,7 @@ final class CoordinatorNode {
     }
 
     /** What this node can prove, from the leader's table if it has one, and its applied state. */
-    OutcomeReader.Answer outcome(TransactionId id) {
+    OutcomeReader.Result outcome(TransactionId id) {
         LeaderProcess present = leader;
         LeaderProcess.Entry entry = present == null ? null : present.entry(id);
         Outcome outcome = entry == null ? null : entry.role().outcome();
@@ -295,9 +295,9 @@ final class CoordinatorNode {
             return world.seams().read(state(), present, id);
         }
         return outcome == Outcome.COMMITTED
-                ? new OutcomeReader.Answer(
+                ? new OutcomeReader.Result(
                         Status.COMMITTED, null, MemberVote.of(entry.role().members()))
-                : new OutcomeReader.Answer(Status.ABORTED, entry.role().reason(), List.of());
+                : new OutcomeReader.Result(Status.ABORTED, entry.role().reason(), List.of());
     }
 
     /** Answers what came of a transaction; nothing when the node is down. */
@@ -339,7 +339,7 @@ final class CoordinatorNode {
         if (!replica.up) {
             return null;
         }
-        OutcomeReader.Answer answer = outcome(id);
+        OutcomeReader.Result answer = outcome(id);
         Status status = world.seams().forBranch(answer, participant);
         if (answer.status() == Status.COMMITTED && status == Status.ABORTED) {
             world.trace().moment("look-up of a branch outside the decision answered ABORTED");

@@ -138,7 +138,7 @@ final class Doubts {
         }
     }
 
-    void askPeers(Slot slot, BranchAction.AskPeers question) {
+    void askPeers(Slot slot, BranchAction.QueryPeers question) {
         if (!world.swarm().mix().peers()) {
             return;
         }
@@ -163,7 +163,7 @@ final class Doubts {
         boolean here = process.has(slot, since) && !slot.isBusy();
         if (here && reply instanceof Reply.StateReported state) {
             boolean before = slot.branch.condition() instanceof BranchCondition.Prepared;
-            process.feed(slot, new BranchEvent.PeerAnswered(term, state));
+            process.feed(slot, new BranchEvent.PeerReplied(term, state));
             if (before && slot.branch.operation() != null) {
                 world.trace().moment("peer termination decided: " + state.state());
             }

@@ -410,8 +410,8 @@ final class ParticipantProcess {
             }
             case BranchAction.ReportVote a -> voted(slot, a.vote());
             case BranchAction.Reply a -> reply(slot, a.reply());
-            case BranchAction.Note a -> note(slot, a.notice());
-            case BranchAction.AskPeers a -> doubts.askPeers(slot, a);
+            case BranchAction.ReportNotice a -> note(slot, a.notice());
+            case BranchAction.QueryPeers a -> doubts.askPeers(slot, a);
         }
     }
 
@@ -445,7 +445,7 @@ final class ParticipantProcess {
         for (Asked asked : slot.asked) {
             // What acknowledges a PRE_COMMIT does not acknowledge the COMMIT that has come meanwhile.
             boolean other = slot.answersPreCommit && asked.message() instanceof Message.Commit;
-            if (!other && asked.message().isAnsweredBy(reply)) {
+            if (!other && asked.message().acceptsReply(reply)) {
                 answered.add(asked);
             }
         }

@@ -52,7 +52,7 @@ final class PaxosMutants {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             return event instanceof CoordinatorEvent.ReplicaReplied consulted
-                            && consulted.answer() instanceof AcceptorReply.Phase1b promise
+                            && consulted.response() instanceof AcceptorReply.Phase1b promise
                     ? super.lead(
                             role,
                             new CoordinatorEvent.ReplicaReplied(
@@ -132,12 +132,12 @@ final class PaxosMutants {
 
     static final class AbsentMeansAborted extends Seams {
         @Override
-        OutcomeReader.Answer read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
+        OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
             boolean later = state.founded() != null
                     && state.read(id) instanceof TransactionStatus.Absent absent
                     && absent.lastTerm() > id.birthTerm();
             return isPaxosCommit(id) && later
-                    ? new OutcomeReader.Answer(Status.ABORTED, null, List.of())
+                    ? new OutcomeReader.Result(Status.ABORTED, null, List.of())
                     : super.read(state, table, id);
         }
     }

@@ -62,7 +62,7 @@ final class Retention {
             world.trace().moment("a leader finds a mark of its future");
         }
         Horizon wanted =
-                Forgetting.wanted(state, leader, leader.now(), world.swarm().retention());
+                Forgetting.target(state, leader, leader.now(), world.swarm().retention());
         boolean acceptors = world.swarm().mix().paxos() > 0;
         Horizon allowed = acceptors ? leader.consultations().allow(wanted) : wanted;
         Forgetting.record(state, leader, allowed, leader.now()).ifPresent(leader::append);

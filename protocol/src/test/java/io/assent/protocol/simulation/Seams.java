@@ -50,11 +50,11 @@ class Seams {
         return state.apply(record, entryTerm);
     }
 
-    OutcomeReader.Answer read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
+    OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
         return OutcomeReader.read(state, table, id);
     }
 
-    OutcomeReader.Status forBranch(OutcomeReader.Answer answer, String participant) {
+    OutcomeReader.Status forBranch(OutcomeReader.Result answer, String participant) {
         return answer.forBranch(participant);
     }
 

@@ -46,7 +46,7 @@ final class ThreePhaseMutants {
     static final class UncertainPeersAbort extends Seams {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
-            boolean uncertain = event instanceof BranchEvent.PeerAnswered peer
+            boolean uncertain = event instanceof BranchEvent.PeerReplied peer
                     && peer.state().state() == BranchState.PREPARED;
             return super.participate(
                     branch,
@@ -103,9 +103,9 @@ final class ThreePhaseMutants {
                 List<Member> peers = branch.members().stream()
                         .filter(member -> !member.participant().equals(branch.participant()))
                         .toList();
-                return new BranchStep(branch, List.of(new BranchAction.AskPeers(peers, branch.seenTerm())));
+                return new BranchStep(branch, List.of(new BranchAction.QueryPeers(peers, branch.seenTerm())));
             }
-            if (event instanceof BranchEvent.PeerAnswered peer
+            if (event instanceof BranchEvent.PeerReplied peer
                     && peer.state().state() == BranchState.ABORTED
                     && isPrepared(branch)) {
                 return super.participate(branch, new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));

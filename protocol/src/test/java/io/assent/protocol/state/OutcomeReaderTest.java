@@ -20,8 +20,8 @@ import io.assent.protocol.Births;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.state.OutcomeReader.Answer;
 import io.assent.protocol.state.OutcomeReader.BirthTable;
+import io.assent.protocol.state.OutcomeReader.Result;
 import io.assent.protocol.state.OutcomeReader.Status;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ class OutcomeReaderTest {
     @Test
     void U1_absentAndALaterTermIsAppliedMeansAborted() {
         state.advance(6);
-        Answer answer = OutcomeReader.read(state, null, T);
+        Result answer = OutcomeReader.read(state, null, T);
         assertThat(answer.status()).isEqualTo(Status.ABORTED);
         assertThat(answer.reason()).isEqualTo(AbortReason.of(Code.COORDINATOR_LOST));
     }
@@ -127,7 +127,7 @@ class OutcomeReaderTest {
     @Test
     void U2_theLeaderOfItsTermThatIssuedItAndHasItNowhereAnswersAborted() {
         state.advance(5);
-        Answer answer = OutcomeReader.read(state, table(5, 10), T);
+        Result answer = OutcomeReader.read(state, table(5, 10), T);
         assertThat(answer.status()).isEqualTo(Status.ABORTED);
         assertThat(answer.reason()).isEqualTo(AbortReason.of(Code.PRESUMED));
     }
@@ -247,7 +247,7 @@ class OutcomeReaderTest {
             if (finished) {
                 state.apply(acknowledged(id, "a", "b"), 5);
             }
-            Answer answer = OutcomeReader.read(state, null, id);
+            Result answer = OutcomeReader.read(state, null, id);
             assertThat(answer.forBranch("a")).isEqualTo(Status.COMMITTED);
             assertThat(answer.forBranch("b")).isEqualTo(Status.COMMITTED);
         }

@@ -146,7 +146,7 @@ final class BranchExploration extends Exploration<BranchWorld> {
     }
 
     private BranchEvent peer(BranchState state) {
-        return new BranchEvent.PeerAnswered(TERM, new Reply.StateReported(id, "b", state, List.of(SELF, "b")));
+        return new BranchEvent.PeerReplied(TERM, new Reply.StateReported(id, "b", state, List.of(SELF, "b")));
     }
 
     private static Stream<BranchEvent> work(boolean newCall) {

@@ -41,7 +41,7 @@ final class BranchWords {
             case BranchEvent.WorkAbandoned e -> "work abandoned";
             case BranchEvent.OutcomeLearned e -> "lookup returns " + e.outcome();
             case BranchEvent.OutcomeNotLearned e -> "no outcome from coordinators";
-            case BranchEvent.PeerAnswered e -> "peer reports " + e.state().state();
+            case BranchEvent.PeerReplied e -> "peer reports " + e.state().state();
             case BranchEvent.PreCommitTimedOut e -> "pre-commit wait expires";
             case BranchEvent.FoundPrepared e -> "found prepared";
             case BranchEvent.DeadlinePassed e -> "deadline";

@@ -82,7 +82,7 @@ final class CoordinatorWords {
             case CoordinatorEvent.TimerFired e -> timer(before);
             case CoordinatorEvent.Replied e -> reply(before, e.sent(), e.reply());
             case CoordinatorEvent.Applied e -> "log returns " + fact(e.appliedResult());
-            case CoordinatorEvent.ReplicaReplied e -> answer((AcceptorCall) e.request(), (AcceptorReply) e.answer());
+            case CoordinatorEvent.ReplicaReplied e -> answer((AcceptorCall) e.request(), (AcceptorReply) e.response());
             case CoordinatorEvent.StatusRead e -> "state shows " + standing(e.status());
         };
     }

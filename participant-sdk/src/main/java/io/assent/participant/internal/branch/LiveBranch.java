@@ -377,8 +377,9 @@ final class LiveBranch {
                     case BranchAction.Reply reply -> response = reply;
                     case BranchAction.GrantWork grant -> {}
                     case BranchAction.CancelUnit cancel -> cancelUnit();
-                    case BranchAction.AskPeers inquiry -> inquire(inquiry);
-                    case BranchAction.Note note -> collaborators.notices().record(transaction, note.notice());
+                    case BranchAction.QueryPeers inquiry -> inquire(inquiry);
+                    case BranchAction.ReportNotice report ->
+                        collaborators.notices().record(transaction, report.notice());
                 }
             }
         }
@@ -404,7 +405,7 @@ final class LiveBranch {
     }
 
     /** Sends inquiries to peers. Their replies arrive later as events. */
-    private void inquire(BranchAction.AskPeers inquiry) {
+    private void inquire(BranchAction.QueryPeers inquiry) {
         for (Member peer : inquiry.peers()) {
             collaborators
                     .peers()
@@ -412,7 +413,7 @@ final class LiveBranch {
                             peer,
                             new Message.Inquire(
                                     transaction, peer.participant(), inquiry.term(), false, state.participant()),
-                            reported -> dispatch(new BranchEvent.PeerAnswered(inquiry.term(), reported)));
+                            reported -> dispatch(new BranchEvent.PeerReplied(inquiry.term(), reported)));
         }
     }
 
