@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** The process of Narayana's REST-AT coordinator. */
+/** Runs Narayana's REST-AT coordinator as a child process, for the benchmark that compares it with Assent. */
 public final class RestAtServer implements AutoCloseable {
 
     private final ChildProcess process;

@@ -8,7 +8,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A rule that matches the host of a URL. */
+/**
+ * The host part of one entry in a list of permitted participant hosts, such as {@code assent.delivery.allowed-hosts}.
+ * It is a name, a pattern with wildcards, or a range of IP addresses.
+ */
 sealed interface HostRule {
 
     /** Returns whether the rule matches the host, which is a lower-case name or an IP address literal. */

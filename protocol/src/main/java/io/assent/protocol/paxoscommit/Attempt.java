@@ -8,8 +8,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A proposer's progress with a ballot above 0 (section 3.3). The proposer reserves a round, collects promises, and then
- * requests acceptance.
+ * The state of a Paxos ballot that a leader runs to abort or recover a transaction (section 3.3 of the protocol rules).
+ * The leader, as proposer, reserves a round, collects promises from the acceptors, and then sends them its proposal.
  */
 sealed interface Attempt {
 
