@@ -1339,7 +1339,7 @@ paths:
       - cluster
       summary: Raise the cluster version
       description: Enables the formats of a newer release after every node has been
-        upgraded. Earlier releases then refuse the nodes' data. Returns 409 if a node
+        upgraded. Earlier releases then reject the nodes' data. Returns 409 if a node
         does not respond or does not support the version.
       operationId: raiseClusterVersion
       requestBody:
