@@ -48,7 +48,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         tag = (buffer.get() & 0xff) << 16 | Short.toUnsignedInt(buffer.getShort());
         mac = buffer.getInt();
         if (tag >>> 22 >= PROTOCOL_COUNT) {
-            throw new MalformedTransactionIdException("The transaction id encodes an unknown commit protocol");
+            throw new MalformedTransactionIdException("The transaction ID encodes an unknown commit protocol");
         }
     }
 
@@ -64,7 +64,7 @@ public final class TransactionId implements Comparable<TransactionId> {
         public Birth {
             if (group >>> 16 != 0 || term >>> 32 != 0 || sequence >>> 32 != 0) {
                 throw new IllegalArgumentException(
-                        "The group, term or sequence number is out of range for a transaction id: " + group + ", "
+                        "The group, term or sequence number is out of range for a transaction ID: " + group + ", "
                                 + term + ", " + sequence);
             }
         }
@@ -120,7 +120,7 @@ public final class TransactionId implements Comparable<TransactionId> {
     public static TransactionId ofBytes(byte[] bytes) {
         if (bytes.length != LENGTH) {
             throw new MalformedTransactionIdException(
-                    "A transaction id must have " + LENGTH + " bytes, but has " + bytes.length);
+                    "A transaction ID must have " + LENGTH + " bytes, but has " + bytes.length);
         }
         return new TransactionId(bytes);
     }
@@ -128,7 +128,7 @@ public final class TransactionId implements Comparable<TransactionId> {
     private static byte[] fromText(String text) {
         if (text.length() != TEXT_LENGTH) {
             throw new MalformedTransactionIdException(
-                    "A transaction id must have " + TEXT_LENGTH + " characters, but has " + text.length());
+                    "A transaction ID must have " + TEXT_LENGTH + " characters, but has " + text.length());
         }
         byte[] bytes = new byte[LENGTH];
         long bits = 0;
@@ -136,7 +136,7 @@ public final class TransactionId implements Comparable<TransactionId> {
             int value = digit(text.charAt(i));
             if (value < 0) {
                 throw new MalformedTransactionIdException(
-                        "A transaction id may contain only 0-9 and a-v, but has another character at position " + i);
+                        "A transaction ID may contain only 0-9 and a-v, but has another character at position " + i);
             }
             bits = bits << 5 | value;
             if (i % 8 == 7) {

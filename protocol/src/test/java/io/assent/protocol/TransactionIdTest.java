@@ -184,7 +184,9 @@ class TransactionIdTest {
                 "-000000000000000000000000000000000000000"
             })
     void whatIsNoIdIsMalformed(String text) {
-        assertThatExceptionOfType(MalformedTransactionIdException.class).isThrownBy(() -> TransactionId.parse(text));
+        assertThatExceptionOfType(MalformedTransactionIdException.class)
+                .isThrownBy(() -> TransactionId.parse(text))
+                .withMessageContaining("transaction ID");
     }
 
     @Test
