@@ -1,5 +1,6 @@
 package io.assent.system.failure;
 
+import io.assent.system.Sample;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -31,7 +32,7 @@ final class BankCrashPoints {
     }
 
     /** Returns the points of one of the {@link #BANKS}. In a sample, no two banks visit the same point. */
-    static List<String> of(int bank, CrashPointSample sample) {
+    static List<String> of(int bank, Sample sample) {
         List<String> chosen = sample.choose(BANKS * SAMPLED_PER_BANK, ALL);
         return sample.isWhole() ? chosen : chosen.subList(bank * SAMPLED_PER_BANK, (bank + 1) * SAMPLED_PER_BANK);
     }

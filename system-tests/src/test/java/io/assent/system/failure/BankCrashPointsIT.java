@@ -7,6 +7,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
+import io.assent.system.Sample;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -56,7 +57,7 @@ class BankCrashPointsIT {
 
     /** A sample uses one of the two clusters, because starting a cluster costs as much as its crash points. */
     static List<Arguments> clusters() {
-        return CrashPointSample.current()
+        return Sample.current()
                 .choose(1, List.of(Arguments.of("h2", 0), Arguments.of("postgres+mariadb", 2)));
     }
 
@@ -64,7 +65,7 @@ class BankCrashPointsIT {
     @MethodSource("clusters")
     void outcomesAgreeWhereverABankCrashes(String databases, int firstBank) throws Exception {
         startCluster(databases);
-        CrashPointSample sample = CrashPointSample.current();
+        Sample sample = Sample.current();
         List<String> planned = new ArrayList<>();
         List<String> hit = new ArrayList<>();
 
@@ -75,7 +76,7 @@ class BankCrashPointsIT {
                     Server bank = cluster.banks().get(index);
                     List<String> points = BankCrashPoints.of(firstBank + index, sample);
                     sample.print(
-                            bank.name() + " on "
+                            "Crash points of " + bank.name() + " on "
                                     + cluster.databases().get(index).engine(),
                             points);
                     planned.addAll(points);

@@ -1,5 +1,6 @@
 package io.assent.system.failure;
 
+import io.assent.system.Sample;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -54,7 +55,7 @@ final class CoordinatorCrashPoints {
     private CoordinatorCrashPoints() {}
 
     /** Returns the sequences that a run visits after {@link #FOUNDING}. */
-    static List<List<String>> sequences(CrashPointSample sample) {
+    static List<List<String>> sequences(Sample sample) {
         List<List<String>> singlePoints =
                 STEPS.stream().flatMap(List::stream).map(List::of).toList();
         return concat(

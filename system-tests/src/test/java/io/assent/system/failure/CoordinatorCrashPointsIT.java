@@ -7,6 +7,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
+import io.assent.system.Sample;
 import io.assent.system.Timeouts;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,9 +35,9 @@ class CoordinatorCrashPointsIT {
 
     @Test
     void outcomesAgreeWhereverACoordinatorCrashes() throws Exception {
-        CrashPointSample sample = CrashPointSample.current();
+        Sample sample = Sample.current();
         List<List<String>> sequences = CoordinatorCrashPoints.sequences(sample);
-        sample.print("the coordinators", sequences);
+        sample.print("Crash points of the coordinators", sequences);
         crashable = CrashableCluster.create(directory);
         LocalCluster cluster = crashable.cluster();
         crashable.arm(CoordinatorCrashPoints.FOUNDING);

@@ -2,6 +2,7 @@ package io.assent.system.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.system.Sample;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -10,15 +11,15 @@ import org.junit.jupiter.api.Test;
 
 class CrashPointSampleTest {
 
-    private static final CrashPointSample WHOLE = new CrashPointSample("whole");
+    private static final Sample WHOLE = new Sample("whole");
 
-    private static Stream<CrashPointSample> commits(int count) {
+    private static Stream<Sample> commits(int count) {
         Random random = new Random(1);
-        return Stream.generate(() -> new CrashPointSample(HexFormat.of().toHexDigits(random.nextLong())))
+        return Stream.generate(() -> new Sample(HexFormat.of().toHexDigits(random.nextLong())))
                 .limit(count);
     }
 
-    private static List<String> coordinatorPoints(CrashPointSample sample) {
+    private static List<String> coordinatorPoints(Sample sample) {
         return Stream.concat(
                         Stream.of(CoordinatorCrashPoints.FOUNDING), CoordinatorCrashPoints.sequences(sample).stream())
                 .flatMap(List::stream)
@@ -44,8 +45,8 @@ class CrashPointSampleTest {
 
     @Test
     void aCommitAlwaysHasTheSameSampleEvenWhenAbbreviated() {
-        assertThat(coordinatorPoints(new CrashPointSample("79a2395")))
-                .isEqualTo(coordinatorPoints(new CrashPointSample("79a2395abcdef")))
-                .isNotEqualTo(coordinatorPoints(new CrashPointSample("92eda31")));
+        assertThat(coordinatorPoints(new Sample("79a2395")))
+                .isEqualTo(coordinatorPoints(new Sample("79a2395abcdef")))
+                .isNotEqualTo(coordinatorPoints(new Sample("92eda31")));
     }
 }

@@ -1,4 +1,4 @@
-package io.assent.system.failure;
+package io.assent.system;
 
 import io.assent.launcher.Command;
 import java.time.LocalDate;
@@ -9,22 +9,22 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Chooses the crash points that a run visits.
+ * Chooses the variants of a test that a run covers, such as its crash points.
  *
  * <p>The choice is a shuffle seeded by the commit ID. A failure is therefore repeatable on the same commit, and successive
- * commits cover all points. {@code -Dassent.tour=<commit>} repeats the sample of another commit, and
- * {@code -Dassent.tour=whole} visits every point.
+ * commits cover all variants. {@code -Dassent.tour=<commit>} repeats the sample of another commit, and
+ * {@code -Dassent.tour=whole} selects every variant.
  *
  * @param seed a commit ID, or {@code whole}
  */
-record CrashPointSample(String seed) {
+public record Sample(String seed) {
 
     private static final String WHOLE = "whole";
 
     /** Returns the sample of this run. Outside a Git checkout, the seed is today's date. */
-    static CrashPointSample current() {
+    public static Sample current() {
         String configured = System.getProperty("assent.tour", "");
-        return new CrashPointSample(
+        return new Sample(
                 configured.isBlank()
                         ? Command.of("git", "rev-parse", "HEAD")
                                 .outputIfSuccessful()
@@ -33,12 +33,12 @@ record CrashPointSample(String seed) {
                         : configured);
     }
 
-    boolean isWhole() {
+    public boolean isWhole() {
         return seed.equals(WHOLE);
     }
 
-    /** Returns {@code count} distinct candidates, or all of them in their order if every point is visited. */
-    <T> List<T> choose(int count, List<T> candidates) {
+    /** Returns {@code count} distinct candidates, or all of them in their order if the sample is whole. */
+    public <T> List<T> choose(int count, List<T> candidates) {
         if (isWhole()) {
             return candidates;
         }
@@ -49,7 +49,8 @@ record CrashPointSample(String seed) {
         return List.copyOf(shuffled.subList(0, count));
     }
 
-    void print(String process, List<?> points) {
-        System.out.println("Crash points of " + process + " (-Dassent.tour=" + seed + "): " + points);
+    /** Prints the chosen variants, with the option that repeats the choice. */
+    public void print(String title, List<?> variants) {
+        System.out.println(title + " (-Dassent.tour=" + seed + "): " + variants);
     }
 }
