@@ -14,13 +14,21 @@ import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes in one process: any of them answers any request, and says what it can when it is alone. */
+/**
+ * Three real nodes in one process: any of them answers any request, and says what it can when it is alone.
+ *
+ * <p>The tests share one cluster. Those that move leaders or stop nodes run last.
+ */
 @SystemTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ThreeNodesIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -28,22 +36,22 @@ class ThreeNodesIT {
     private static final String[] BEARER = {"Authorization", "Bearer " + SECRET};
 
     @TempDir
-    private Path directory;
+    private static Path directory;
 
-    private ThreeNodes nodes;
+    private static ThreeNodes nodes;
 
-    private Api node(int number) {
+    private static Api node(int number) {
         return nodes.api(number);
     }
 
-    private void awaitReady(int number) {
+    private static void awaitReady(int number) {
         await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(300))
                 .until(() -> node(number).get("/actuator/health/readiness").status() == 200);
     }
 
-    @BeforeEach
-    void startAll() {
+    @BeforeAll
+    static void startAll() {
         nodes = new ThreeNodes(directory, "--assent.cluster.groups=2", "--assent.security.secret=" + SECRET);
         nodes.startAll();
         for (int i = 1; i <= 3; i++) {
@@ -51,8 +59,8 @@ class ThreeNodesIT {
         }
     }
 
-    @AfterEach
-    void stopAll() {
+    @AfterAll
+    static void stopAll() {
         nodes.close();
     }
 
@@ -159,6 +167,7 @@ class ThreeNodesIT {
     }
 
     @Test
+    @Order(Order.DEFAULT + 1)
     void anOperatorChoosesWhoLeadsAGroup() {
         for (int i = 1; i <= 3; i++) {
             String chosen = "n" + i;
@@ -173,6 +182,7 @@ class ThreeNodesIT {
     }
 
     @Test
+    @Order(Order.DEFAULT + 2)
     void aNodeThatStopsHandsOverAndOneThatIsLeftAloneSaysSo() {
         String id = node(1).post("/v1/transactions", "", BEARER).expect(201).text("/id");
         node(1).post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
