@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Vote;
@@ -28,10 +29,12 @@ class ApiDescriptionTest {
 
     private static final Path CHECKED_IN = Path.of("..", "docs", "reference", "openapi.yaml");
 
+    private final FakeGroup group;
     private final Api api;
     private JsonNode document;
 
-    ApiDescriptionTest(Api api) {
+    ApiDescriptionTest(FakeGroup group, Api api) {
+        this.group = group;
         this.api = api;
     }
 
@@ -154,6 +157,8 @@ class ApiDescriptionTest {
     /** What is shown to be copied is taken: an example may name what there is not, but is never a wrong request. */
     @Test
     void theExampleOfEachRequestIsOne() {
+        // Without a response from the leader, each valid request would wait until it times out.
+        group.answers(LeaderAnswer.Plain.LEADER_CHANGED);
         document.path("paths").forEachEntry((path, methods) -> {
             JsonNode body = methods.path("post").path("requestBody");
             if (!body.isMissingNode()) {
