@@ -30,8 +30,8 @@ enum Mutant {
     M19("G1", "an abort of an absent transaction leaves no record", CoordinatorMutants.AbortOfAbsentIgnored::new),
     M20("G5", "a record refused for its owner is read as dead", CoordinatorMutants.OwnedMeansDead::new),
     M21("Q5", "a NO is relayed at ballot 0", PaxosMutants.NoIsRelayed::new),
-    M22("Q6", "what only acceptors know is forgotten", PaxosMutants.ForgetsWithoutSealing::new),
-    M24("L8", "the token is not compared", ParticipantMutants.TokenIgnored::new),
+    M22("Q6", "what only acceptors know is forgotten", PaxosMutants.ForgetsWithoutSealing::new, 340),
+    M24("L8", "the token is not compared", ParticipantMutants.TokenIgnored::new, 1_310),
     M25("L8", "the calls are not compared", ParticipantMutants.CallsIgnored::new),
     M26("1.2", "ABORTED is told before it is applied", CoordinatorMutants.AbortBeforeApply::new),
     M27("Q8", "the leader aborts from memory after PREPARE", PaxosMutants.AbortFromMemory::new),
@@ -88,7 +88,7 @@ enum Mutant {
             "3.1",
             "a torn end stays, and what is written behind it is not found again",
             PaxosMutants.TornEndStays::new,
-            1_930),
+            3_340),
     M67(
             "1.9",
             "a new leader waits for the deadline of a clock that was hours ahead",
@@ -112,7 +112,7 @@ enum Mutant {
     M77("L9", "an enlistment is answered before the log has it", EnlistingMutants.EnlistmentToldEarly::new, 430),
     M78("L9", "a branch enlists itself with the calls that it counted", EnlistingMutants.CallsOfItsOwn::new),
     M79("L9", "a service does not enlist what its answer may not name", EnlistingMutants.OthersLeftOut::new),
-    M80("L8", "an answer names the branch though its call has not touched it", EnlistingMutants.UntouchedIsNamed::new),
+    M80("L8", "an answer names the branch though its call has not touched it", EnlistingMutants.UntouchedIsNamed::new, 3_070),
     M81("Q9", "the floor advances without a seal", PaxosMutants.SettlesWithoutSealing::new),
     M82("Q9", "the floor passes an outcome that is not LEARNED yet", PaxosMutants.SettlesBeforeItIsLearned::new),
     M83("Q10", "a ballot runs at or below the floor", PaxosMutants.BallotBelowTheFloor::new);
