@@ -3,26 +3,51 @@ package io.assent.system.documentation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
+import io.assent.system.Sample;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the protocol models in {@code docs/internals/models} exhaustively with Spin. */
+/** Checks a sample of the protocol models in {@code docs/internals/models} exhaustively with Spin. */
 @SystemTest
+@Sampled
 class ModelsTest {
 
-    private static final Path CHECK = Path.of("..", "docs", "internals", "models", "check");
+    private static final Path MODELS = Path.of("..", "docs", "internals", "models");
+    private static final int SAMPLED_MODELS = 3;
 
     @Test
-    void theRulesHoldInEveryModelAndEveryMutantBreaksThem() {
+    void theRulesHoldInEveryModelAndEveryMutantBreaksThem() throws IOException {
         new RequiredProgram("spin", "spin").assumeInstalled();
         new RequiredProgram("gcc", "build-essential").assumeInstalled();
 
+        Sample sample = Sample.current();
+        List<String> models = sample.choose(SAMPLED_MODELS, allModels());
+        sample.print("Models", models);
+        List<String> command = new ArrayList<>(models);
+        command.addFirst(MODELS.resolve("check").toString());
+
         Command.Result check =
-                Command.of(CHECK.toString()).timeout(Duration.ofMinutes(15)).run();
+                Command.of(command).timeout(Duration.ofMinutes(15)).run();
 
         assertThat(check.status()).as(check.output()).isZero();
+    }
+
+    private static List<String> allModels() throws IOException {
+        try (Stream<Path> files = Files.list(MODELS)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.endsWith(".pml"))
+                    .map(name -> name.replace(".pml", ""))
+                    .sorted()
+                    .toList();
+        }
     }
 }

@@ -54,13 +54,16 @@ final class CoordinatorCrashPoints {
 
     private CoordinatorCrashPoints() {}
 
-    /** Returns the sequences that a run visits after {@link #FOUNDING}. */
+    /** Returns the sequences that a run visits after {@link #FOUNDING}. A sample has either a chain or single points. */
     static List<List<String>> sequences(Sample sample) {
+        if (sample.isWhole()) {
+            return concat(CHAINS, STEPS);
+        }
         List<List<String>> singlePoints =
                 STEPS.stream().flatMap(List::stream).map(List::of).toList();
-        return concat(
-                sample.choose(SAMPLED_CHAINS, CHAINS),
-                sample.isWhole() ? STEPS : sample.choose(SAMPLED_STEP_POINTS, singlePoints));
+        List<List<String>> chains = sample.choose(SAMPLED_CHAINS, CHAINS);
+        List<List<String>> steps = sample.choose(SAMPLED_STEP_POINTS, singlePoints);
+        return sample.choose(1, List.of(chains, steps)).getFirst();
     }
 
     private static <T> List<T> concat(List<T> first, List<T> second) {

@@ -9,7 +9,9 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
+import io.assent.system.Sample;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.nio.file.Path;
@@ -30,10 +32,17 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("U5")
 @SystemTest
+@Sampled
 class NetworkPartitionIT {
 
     /** The number of lookups that must leave an in-doubt branch unresolved. */
     private static final int UNRESOLVED_LOOKUPS = 2;
+
+    /** The variants of the test. Each has a minority side whose reported outcomes are verified. */
+    private enum Isolated {
+        LEADER,
+        BANK
+    }
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -61,6 +70,9 @@ class NetworkPartitionIT {
     void minorityNeverReportsAnOutcomeThatContradictsTheMajority_U5() throws Exception {
         Optional<String> unavailableReason = Network.unavailableReason();
         assumeTrue(unavailableReason.isEmpty(), () -> "No network to cut: " + unavailableReason.orElse(""));
+        Sample sample = Sample.current();
+        List<Isolated> partitions = sample.choose(1, List.of(Isolated.values()));
+        sample.print("Isolated by a network partition", partitions);
         network = Network.of(List.of("n1", "n2", "n3", "bank-a", "bank-b"));
         cluster = new LocalCluster(
                 TestJars.coordinator()
@@ -85,9 +97,15 @@ class NetworkPartitionIT {
 
         workload.underLoad(() -> {
             workload.awaitTransfer();
-            isolateLeader();
-            separateLeaderFromBank();
-            isolateFollowerWithBank();
+            for (Isolated isolated : partitions) {
+                switch (isolated) {
+                    case LEADER -> isolateLeader();
+                    case BANK -> {
+                        separateLeaderFromBank();
+                        isolateFollowerWithBank();
+                    }
+                }
+            }
         });
 
         workload.verifyFinalState();
