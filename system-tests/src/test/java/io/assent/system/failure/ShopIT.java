@@ -1,0 +1,59 @@
+package io.assent.system.failure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.demo.cluster.Attempt;
+import io.assent.demo.cluster.CheckoutAudit;
+import io.assent.demo.cluster.CheckoutCluster;
+import io.assent.demo.cluster.Databases;
+import io.assent.demo.cluster.PaymentProvider;
+import io.assent.demo.cluster.ShopClient;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
+import io.assent.system.ExtractedJar;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts the sample shop on H2 and places two orders. {@link CheckoutIT} adds database servers, load and crashes. */
+@SystemTest
+class ShopIT {
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @AutoClose
+    private CheckoutCluster cluster;
+
+    @Test
+    void anOrderTakesEffectEverywhereAndADeclinedOneNowhere() throws IOException {
+        CheckoutCluster.Programs programs = new CheckoutCluster.Programs(
+                TestJars.coordinator().program(),
+                TestJars.bank().program(),
+                ExtractedJar.extract(TestJars.CHECKOUT, directory.resolve("jar"))
+                        .program());
+        cluster = new CheckoutCluster(programs, directory, Databases.EMBEDDED, List.of());
+        cluster.start();
+        ShopClient shop = new ShopClient(cluster);
+        shop.openAccount("ada");
+
+        assertThat(shop.order("valid", "ada", Protocol.TWO_PHASE)).isEqualTo(Attempt.Result.COMMITTED);
+        assertThat(shop.order(PaymentProvider.DECLINED, "ada", Protocol.TWO_PHASE))
+                .isEqualTo(Attempt.Result.ABORTED);
+
+        cluster.settle(Timeouts.CONDITION);
+        CheckoutAudit audit = CheckoutAudit.of(cluster, shop, Files.readAllLines(cluster.eventLog()));
+        assertThat(audit.violations()).isEmpty();
+        assertThat(audit.effects())
+                .isNotEmpty()
+                .allSatisfy(
+                        (resource, orders) -> assertThat(orders).as(resource).containsExactly("valid"));
+    }
+}
