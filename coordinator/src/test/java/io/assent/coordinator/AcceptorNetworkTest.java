@@ -11,6 +11,7 @@ import io.assent.coordinator.paxos.network.OwnAcceptors;
 import io.assent.launcher.Ports;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
@@ -41,6 +42,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Two nodes ask each other's acceptors over HTTP; the log below each of them is played. */
 @Tag("Q1")
 @Tag("Q2")
+@SystemTest
 class AcceptorNetworkTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

@@ -112,7 +112,11 @@ enum Mutant {
     M77("L9", "an enlistment is answered before the log has it", EnlistingMutants.EnlistmentToldEarly::new, 430),
     M78("L9", "a branch enlists itself with the calls that it counted", EnlistingMutants.CallsOfItsOwn::new),
     M79("L9", "a service does not enlist what its answer may not name", EnlistingMutants.OthersLeftOut::new),
-    M80("L8", "an answer names the branch though its call has not touched it", EnlistingMutants.UntouchedIsNamed::new, 3_070),
+    M80(
+            "L8",
+            "an answer names the branch though its call has not touched it",
+            EnlistingMutants.UntouchedIsNamed::new,
+            3_070),
     M81("Q9", "the floor advances without a seal", PaxosMutants.SettlesWithoutSealing::new),
     M82("Q9", "the floor passes an outcome that is not LEARNED yet", PaxosMutants.SettlesBeforeItIsLearned::new),
     M83("Q10", "a ballot runs at or below the floor", PaxosMutants.BallotBelowTheFloor::new);

@@ -57,8 +57,7 @@ class BankCrashPointsIT {
 
     /** A sample uses one of the two clusters, because starting a cluster costs as much as its crash points. */
     static List<Arguments> clusters() {
-        return Sample.current()
-                .choose(1, List.of(Arguments.of("h2", 0), Arguments.of("postgres+mariadb", 2)));
+        return Sample.current().choose(1, List.of(Arguments.of("h2", 0), Arguments.of("postgres+mariadb", 2)));
     }
 
     @ParameterizedTest

@@ -7,7 +7,7 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Server;
-import io.assent.system.ExtractedJar;
+import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.TestJars;
 import java.io.IOException;
@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills the leading coordinator under load. This is the one test of {@code mvn verify} that runs a real cluster. */
+/** Kills the leading coordinator under load. */
+@SystemTest
 class FailoverIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -31,14 +32,8 @@ class FailoverIT {
 
     @Test
     void everyProtocolCommitsAgainAndNothingIsLostWhenTheLeaderIsKilled() throws Exception {
-        // For five starts, the class cache of TestJars would cost more than it saves.
         cluster = new LocalCluster(
-                ExtractedJar.extract(TestJars.COORDINATOR, directory.resolve("coordinator-jar"))
-                        .program(),
-                ExtractedJar.extract(TestJars.BANK, directory.resolve("bank-jar"))
-                        .program(),
-                directory,
-                Databases.EMBEDDED);
+                TestJars.coordinator().program(), TestJars.bank().program(), directory, Databases.EMBEDDED);
         ClusterWorkload workload = ClusterWorkload.prepare(cluster, ClusterWorkload.ALL_PROTOCOLS);
 
         workload.underLoad(() -> {

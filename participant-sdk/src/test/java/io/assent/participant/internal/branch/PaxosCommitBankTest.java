@@ -10,6 +10,7 @@ import io.assent.participant.internal.http.FakeAcceptor;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.ParticipantAddress;
@@ -33,6 +34,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("Q5")
 @Tag("Q7")
 @Tag("Q8")
+@SystemTest
 class PaxosCommitBankTest {
 
     private static final String FAST = "assent.participant.lookup.after=200ms";

@@ -11,6 +11,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.autoconfigure.InitiatorProperties;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.BranchState;
@@ -40,6 +41,7 @@ import org.springframework.context.annotation.Import;
 @Tag("T2")
 @Tag("T4")
 @Tag("4")
+@SystemTest
 class ThreePhaseBankTest {
 
     private static final String FAST = "assent.participant.lookup.after=200ms";
