@@ -111,10 +111,7 @@ public final class ParticipantAutoConfiguration {
 
     @Bean
     LocalBranches assentOwnBranches(
-            UnitsOfWork units,
-            OwnParticipants participants,
-            ObjectProvider<PlatformTransactionManager> manager,
-            ObjectProvider<OrmSupport> orm) {
-        return new OwnBranches(participants, units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
+            UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, ObjectProvider<OrmSupport> orm) {
+        return new OwnBranches(units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
     }
 }

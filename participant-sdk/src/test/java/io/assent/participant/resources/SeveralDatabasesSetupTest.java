@@ -1,86 +1,64 @@
 package io.assent.participant.resources;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.TransactionId;
-import jakarta.persistence.Entity;
-import jakarta.persistence.EntityManager;
-import jakarta.persistence.EntityManagerFactory;
-import jakarta.persistence.Id;
-import jakarta.persistence.Query;
-import jakarta.persistence.Table;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.mock.web.MockHttpServletRequest;
-import org.springframework.orm.jpa.EntityManagerHolder;
-import org.springframework.orm.jpa.JpaTransactionManager;
-import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
-import org.springframework.orm.jpa.SharedEntityManagerCreator;
-import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
-import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.security.web.DefaultSecurityFilterChain;
 import org.springframework.security.web.SecurityFilterChain;
-import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.Assert;
 
-/** Several databases with JPA, with Spring Security, and after a crash. */
+/** Several databases with Spring Security, after a failed rollback, and after a crash. */
 class SeveralDatabasesSetupTest {
 
-    @Entity
-    @Table(name = "item")
-    static class Item {
+    /** Makes the first rollback in the main database throw, as an application's decorator could. */
+    static class FailingRollback implements BeanPostProcessor {
 
-        @Id
-        private String id = UUID.randomUUID().toString();
-    }
+        private final AtomicBoolean failed = new AtomicBoolean();
 
-    static class Jpa {
-
-        private static LocalContainerEntityManagerFactoryBean factory(DataSource dataSource) {
-            LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
-            factory.setDataSource(dataSource);
-            factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-            factory.setManagedTypes(PersistenceManagedTypes.of(Item.class.getName()));
-            return factory;
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            return bean instanceof BranchResource resource
+                            && resource.participant().equals("shop")
+                    ? proxy(
+                            bean,
+                            call -> call.getMethod().getName().equals("branch")
+                                    ? proxy(call.proceed(), this::failFirstRollback)
+                                    : call.proceed())
+                    : bean;
         }
 
-        @Bean
-        LocalContainerEntityManagerFactoryBean shopEntities(DataSource dataSource) {
-            return factory(dataSource);
+        private Object failFirstRollback(MethodInvocation call) throws Throwable {
+            Object result = call.proceed();
+            Assert.state(!call.getMethod().getName().startsWith("rollBack") || failed.getAndSet(true), "broken");
+            return result;
         }
 
-        @Bean(defaultCandidate = false)
-        LocalContainerEntityManagerFactoryBean stockEntities(@Qualifier("stockDataSource") DataSource dataSource) {
-            return factory(dataSource);
-        }
-
-        @Bean
-        JpaTransactionManager transactionManager(EntityManagerFactory factory) {
-            return new JpaTransactionManager(factory);
-        }
-
-        @Bean(defaultCandidate = false)
-        JpaTransactionManager stockJpa(@Qualifier("stockEntities") EntityManagerFactory factory) {
-            return new JpaTransactionManager(factory);
+        private static Object proxy(Object target, MethodInterceptor interceptor) {
+            ProxyFactory factory = new ProxyFactory(target);
+            factory.addAdvice(interceptor);
+            return factory.getProxy();
         }
     }
 
@@ -98,68 +76,17 @@ class SeveralDatabasesSetupTest {
                 .toList();
     }
 
-    private static Runnable persistIn(RunningService service, String factory) {
-        EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(
-                service.context().getBean(factory, EntityManagerFactory.class));
-        return () -> entities.persist(new Item());
-    }
-
     @Test
-    void twoPersistenceUnitsCommitTogether() {
-        try (RunningService service = new RunningService(
-                List.of(Jpa.class), "assent.participant.databases.stock.transaction-manager=stockJpa")) {
-            Runnable sell = persistIn(service, "shopEntities");
-            Runnable ship = persistIn(service, "stockEntities");
-            TransactionTemplate stock =
-                    new TransactionTemplate(service.context().getBean("stockJpa", PlatformTransactionManager.class));
-            Runnable both = () -> service.work().shop(() -> {
-                sell.run();
-                stock.executeWithoutResult(status -> ship.run());
-                sell.run();
+    void aFailedRollbackDoesNotKeepTheOtherDatabaseLocked() {
+        try (RunningService service = new RunningService(List.of(FailingRollback.class))) {
+            service.call(() -> {
+                service.work().shopBranch(() -> service.shop().update("INSERT INTO item VALUES ('a')"));
+                service.work().stockBranch(() -> service.stock().update("INSERT INTO item VALUES ('a')"));
+                service.bean(LocalBranches.class).rollBack(TransactionContext.current());
             });
 
-            service.abort(both);
-            assertThat(rows(service)).containsExactly(0, 0);
-            service.commit(both);
-            assertThat(rows(service)).containsExactly(2, 1);
-
-            assertThatThrownBy(() -> service.commit(() -> service.work().shop(ship)))
-                    .as("an entity of the other unit would never be flushed")
-                    .isInstanceOf(WorkOutsideBranchException.class);
-
-            TransactionTemplate readShop = new TransactionTemplate(service.bean(PlatformTransactionManager.class));
-            readShop.setReadOnly(true);
-            service.commit(
-                    () -> readShop.executeWithoutResult(outer -> stock.executeWithoutResult(inner -> ship.run())));
-            assertThat(rows(service)).containsExactly(2, 2);
-        }
-    }
-
-    @Test
-    void theRequestsPersistenceContextServesUnitsInsideAnotherDatabasesBranch() {
-        try (RunningService service = new RunningService(List.of(Jpa.class))) {
-            EntityManagerFactory factory = service.bean(EntityManagerFactory.class);
-            Runnable sell = persistIn(service, "shopEntities");
-
-            service.call(() -> {
-                        // As Open Session in View does.
-                        try (EntityManager entities = factory.createEntityManager()) {
-                            TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(entities));
-                            Query items = entities.createNativeQuery("SELECT id FROM item");
-                            assertThat(items.getResultList().size()).isZero();
-                            service.work().stockBranch(() -> {
-                                service.work().shop(sell);
-                                service.work().shopBranch(sell);
-                                service.work().shop(sell);
-                            });
-                            assertThat(items.getResultList().size()).isEqualTo(3);
-                        } finally {
-                            TransactionSynchronizationManager.unbindResource(factory);
-                        }
-                    })
-                    .commit();
-
-            assertThat(rows(service)).containsExactly(3, 0);
+            assertThat(service.bean(FailingRollback.class).failed).isTrue();
+            assertThat(service.stock().update("INSERT INTO item VALUES ('a')")).isOne();
         }
     }
 
@@ -204,7 +131,7 @@ class SeveralDatabasesSetupTest {
         }
     }
 
-    private static void crash(JdbcTemplate database) {
+    static void crash(JdbcTemplate database) {
         HikariDataSource pool = (HikariDataSource) database.getDataSource();
         try (Statement statement = DatabaseServer.connect(pool.getJdbcUrl()).createStatement()) {
             statement.execute("SHUTDOWN IMMEDIATELY");

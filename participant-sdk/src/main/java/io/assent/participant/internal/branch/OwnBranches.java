@@ -6,13 +6,16 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /** The {@link LocalBranches} of a service that is a participant. */
 public final class OwnBranches implements LocalBranches {
 
-    private final OwnParticipants participants;
+    private static final Logger LOG = LoggerFactory.getLogger(OwnBranches.class);
+
     private final UnitsOfWork units;
     private final ObjectProvider<PlatformTransactionManager> manager;
     private final OrmSupport orm;
@@ -22,13 +25,8 @@ public final class OwnBranches implements LocalBranches {
      *
      * @param manager provides the transaction manager whose request-scoped resources are suspended
      */
-    public OwnBranches(
-            OwnParticipants participants,
-            UnitsOfWork units,
-            ObjectProvider<PlatformTransactionManager> manager,
-            OrmSupport orm) {
+    public OwnBranches(UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, OrmSupport orm) {
         this.orm = orm;
-        this.participants = participants;
         this.units = units;
         this.manager = manager;
     }
@@ -63,13 +61,24 @@ public final class OwnBranches implements LocalBranches {
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
-        return participants.all().stream()
+        return units.participants().all().stream()
                 .flatMap(participant -> participant.prepareOwn(context).stream())
                 .toList();
     }
 
+    /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */
     @Override
     public void rollBack(TransactionContext context) {
-        participants.all().forEach(participant -> participant.rollBackOwn(context));
+        for (BranchWork participant : units.participants().all()) {
+            try {
+                participant.rollBackOwn(context);
+            } catch (RuntimeException e) {
+                LOG.warn(
+                        "Failed to roll back the service's own branch: transaction={} participant={}",
+                        context.idIfBegun().orElse(null),
+                        participant.participant(),
+                        e);
+            }
+        }
     }
 }
