@@ -196,6 +196,17 @@ public final class UnitsOfWork {
                 || current().filter(UnitOfWork::isSuspended).isPresent();
     }
 
+    /**
+     * Returns whether the application has declared this thread's work independent. Unlike {@link #isIndependent}, this
+     * excludes a read-only transaction of another database, for which Spring suspends only the unit's callbacks.
+     */
+    public boolean isDeclaredIndependent() {
+        return isInIndependentScope()
+                || current()
+                        .filter(unit -> unit.isSuspended() && !unit.access().isUsedByCurrentTransaction())
+                        .isPresent();
+    }
+
     /** Returns whether this thread is in a {@code @DistributedTransactional} method, outside any local transaction. */
     boolean isBetweenUnits() {
         TransactionContext context = TransactionContext.current();

@@ -64,7 +64,7 @@ public final class HibernateSupport implements OrmSupport {
 
     private void record(Object entity, EntityPersister persister) {
         EntitySnapshots snapshots = WATCHED.get();
-        if (snapshots != null && (snapshots.contains(entity) || !units.isIndependent())) {
+        if (snapshots != null && (snapshots.contains(entity) || !units.isDeclaredIndependent())) {
             snapshots.record(entity, persister, persister.getValues(entity));
         }
     }
