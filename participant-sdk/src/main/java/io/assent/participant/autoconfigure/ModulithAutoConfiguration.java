@@ -2,6 +2,9 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.internal.branch.AbortedPublications;
 import io.assent.participant.internal.branch.BranchWork;
+import io.assent.participant.internal.branch.ExternalizedEvents;
+import io.assent.participant.internal.branch.UnitsOfWork;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,9 +18,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
+import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventPublication.Status;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.core.Staleness;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Integrates with Spring Modulith's event publication registry. The registry needs no help to take part in a
@@ -25,7 +30,10 @@ import org.springframework.modulith.events.core.Staleness;
  */
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
-        afterName = "org.springframework.modulith.events.config.EventPublicationAutoConfiguration")
+        afterName = {
+            "org.springframework.modulith.events.config.EventPublicationAutoConfiguration",
+            "org.springframework.modulith.events.config.EventExternalizationAutoConfiguration"
+        })
 @ConditionalOnClass(EventPublicationRegistry.class)
 @ConditionalOnBean({EventPublicationRegistry.class, BranchWork.class})
 public final class ModulithAutoConfiguration {
@@ -34,9 +42,19 @@ public final class ModulithAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static Advisor assentAbortedPublicationsAdvisor(ObjectProvider<EventPublicationRegistry> registry) {
-        AbortedPublications advice = new AbortedPublications(registry::getObject);
+    static Advisor assentAbortedPublicationsAdvisor(
+            ObjectProvider<EventPublicationRegistry> registry, UnitsOfWork units) {
+        AbortedPublications advice = new AbortedPublications(registry::getObject, units);
         return new DefaultPointcutAdvisor(advice, advice);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnBean(EventExternalizationConfiguration.class)
+    static ExternalizedEvents assentExternalizedEvents(
+            UnitsOfWork units, ObjectProvider<EventExternalizationConfiguration> routing) {
+        Supplier<EventExternalizationConfiguration> selection = SingletonSupplier.of(routing::getObject);
+        return new ExternalizedEvents(units, event -> selection.get().supports(event));
     }
 
     /** Republishing at startup is not enough, because it cannot see the publications of a prepared branch. */

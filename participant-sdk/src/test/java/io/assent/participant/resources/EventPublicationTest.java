@@ -2,30 +2,53 @@ package io.assent.participant.resources;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.protocol.SystemTest;
+import io.assent.protocol.TransactionId;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.modulith.events.ApplicationModuleListener;
+import org.springframework.modulith.events.EventExternalizationConfiguration;
+import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.FailedEventPublications;
 import org.springframework.modulith.events.ResubmissionOptions;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
+import org.springframework.modulith.events.support.EventExternalizerModuleListener;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.util.AopTestUtils;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
 /** Spring Modulith's registry delivers an event if and only if its distributed transaction commits. */
@@ -38,11 +61,55 @@ class EventPublicationTest {
     };
 
     @AutoClose
-    private final RunningService service = new RunningService(List.of(Listener.class), MODULITH);
+    private final RunningService service = new RunningService(List.of(Listener.class, Broker.class), MODULITH);
 
     private final Listener listener = service.bean(Listener.class);
 
     record Sold(String id) {}
+
+    @Externalized("orders")
+    record Shipped(String id) {}
+
+    /** Registers the listener that Modulith's modules for brokers use, with a transport that records the messages. */
+    static class Broker {
+
+        @Bean
+        EventExternalizerModuleListener externalizer(EventExternalizationConfiguration routing, Listener listener) {
+            return new EventExternalizerModuleListener(routing, (event, target) -> {
+                listener.received().add(target.getTarget() + " " + ((Shipped) event).id());
+                return CompletableFuture.completedFuture(null);
+            });
+        }
+    }
+
+    /** Gives the registry a database that is no participant. */
+    static class RegistryElsewhere {
+
+        @Bean(defaultCandidate = false)
+        DataSource elsewhere() {
+            return new DriverManagerDataSource(RunningService.newH2Database());
+        }
+
+        @Bean
+        JdbcTemplate jdbcTemplate(@Qualifier("elsewhere") DataSource dataSource) {
+            return new JdbcTemplate(dataSource);
+        }
+    }
+
+    @EnableScheduling
+    static class Resubmission {
+
+        private final FailedEventPublications failed;
+
+        Resubmission(FailedEventPublications failed) {
+            this.failed = failed;
+        }
+
+        @Scheduled(fixedDelay = 20)
+        void resubmit() {
+            failed.resubmit(ResubmissionOptions.defaults());
+        }
+    }
 
     static class Listener {
 
@@ -96,6 +163,20 @@ class EventPublicationTest {
         service.commit(() -> place.accept(() -> publish("committed")));
 
         awaitReceived("committed");
+        awaitNothingInMemory();
+    }
+
+    @ParameterizedTest
+    @MethodSource("places")
+    void anExternalizedEventIsSentOnlyIfItsTransactionCommits(Consumer<Runnable> place) {
+        service.abort(() -> place.accept(() -> service.context().publishEvent(new Shipped("aborted"))));
+        service.commit(() -> place.accept(() -> service.context().publishEvent(new Shipped("committed"))));
+
+        awaitReceived("orders committed");
+        awaitNothingInMemory();
+    }
+
+    private void awaitNothingInMemory() {
         Object registry = AopTestUtils.getUltimateTargetObject(service.bean(EventPublicationRegistry.class));
         Iterable<?> inMemory = (Iterable<?>) ReflectionTestUtils.getField(registry, "inProgress");
         RunningService.soon().untilAsserted(() -> assertThat(inMemory).isEmpty());
@@ -114,6 +195,96 @@ class EventPublicationTest {
         awaitReceived("committed");
     }
 
+    private Consumer<Runnable> template(String manager, Consumer<TransactionTemplate> settings) {
+        TransactionTemplate template =
+                new TransactionTemplate(service.context().getBean(manager, PlatformTransactionManager.class));
+        settings.accept(template);
+        return work -> template.executeWithoutResult(status -> work.run());
+    }
+
+    private Consumer<Runnable> propagation(int propagation) {
+        return template("transactionManager", template -> template.setPropagationBehavior(propagation));
+    }
+
+    @Test
+    void anIndependentTransactionDecidesItsOwnEvents() {
+        Consumer<Runnable> independent = propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+
+        service.abort(() -> service.work().shop(() -> independent.accept(() -> publish("independent"))));
+        service.commit(() -> service.work().shop(() -> {
+            publish("committed");
+            assertThatThrownBy(() -> independent.accept(() -> publishAndFail("failed")))
+                    .hasMessage("declined");
+        }));
+
+        awaitReceived("independent", "committed");
+        awaitNothingInMemory();
+    }
+
+    private void publishAndFail(String id) {
+        publish(id);
+        throw new IllegalStateException("declined");
+    }
+
+    @Test
+    void aSavepointDoesNotDecideTheEventsOfItsUnit() {
+        Consumer<Runnable> savepoint = propagation(TransactionDefinition.PROPAGATION_NESTED);
+
+        service.abort(() -> service.work().shop(() -> savepoint.accept(() -> publish("aborted"))));
+        service.commit(() -> service.work().shop(() -> {
+            publish("committed");
+            assertThatThrownBy(() -> savepoint.accept(() -> publishAndFail("undone")))
+                    .hasMessage("declined");
+        }));
+
+        // Spring keeps the after-commit callbacks of a savepoint that has rolled back, with or without the SDK.
+        RunningService.soon().until(listener::received, received -> received.contains("undone"));
+        awaitReceived("committed", "undone");
+        awaitNothingInMemory();
+    }
+
+    @Test
+    void anAbortDoesNotMarkTheCommittedRowOfIndependentWorkAsFailed() {
+        Sold event = new Sold("independent");
+        service.abort(() -> {
+            propagation(TransactionDefinition.PROPAGATION_NOT_SUPPORTED)
+                    .accept(() -> service.context().publishEvent(event));
+            assertThat(TransactionContext.current().synchronizations()).isEmpty();
+        });
+
+        assertThat(publications()).containsExactly("PUBLISHED");
+        EventPublicationRegistry registry = service.bean(EventPublicationRegistry.class);
+        registry.findIncompletePublications().forEach(row -> registry.markCompleted(event, row.getTargetIdentifier()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("places")
+    void aReadOnlyTransactionCannotDeliverAnEventBeforeTheOutcome(Consumer<Runnable> place) {
+        Consumer<Runnable> readStock = template("stockManager", template -> template.setReadOnly(true));
+
+        service.abort(() -> place.accept(() -> {
+            Throwable rejection = catchThrowable(() -> readStock.accept(() -> publish("aborted")));
+            // A transaction that joins a read-write one is not read-only.
+            if (!TransactionSynchronizationManager.hasResource(service.stock().getDataSource())) {
+                assertThat(rejection).hasMessageContaining("in a read-only transaction");
+            }
+        }));
+        service.commit(() -> publish("committed"));
+
+        awaitReceived("committed");
+    }
+
+    @Test
+    void aRegistryInADatabaseThatIsNoParticipantIsRejected() {
+        try (RunningService other = new RunningService(List.of(Listener.class, RegistryElsewhere.class), MODULITH)) {
+            Runnable publish = () -> other.context().publishEvent(new Sold("elsewhere"));
+
+            for (Runnable work : List.of(publish, () -> other.work().shopBranch(publish))) {
+                assertThatThrownBy(() -> other.commit(work)).hasMessageContaining("\"elsewhere\" does not belong");
+            }
+        }
+    }
+
     @Test
     void aFailedDeliveryIsResubmitted() {
         service.commit(() -> publish("failing"));
@@ -122,6 +293,37 @@ class EventPublicationTest {
         service.bean(FailedEventPublications.class).resubmit(ResubmissionOptions.defaults());
 
         awaitReceived("failing");
+    }
+
+    @Test
+    @SystemTest
+    void anEventThatCommitsAfterACrashIsResubmitted(@TempDir Path directory) {
+        String[] settings = {
+            MODULITH[0],
+            "spring.datasource.url=jdbc:h2:file:" + directory.resolve("shop"),
+            "assent.participant.lookup.after=10ms",
+            "spring.modulith.events.staleness.published=1ms",
+            "spring.modulith.events.staleness.processing=1m",
+            "spring.modulith.events.staleness.resubmitted=1m",
+            "spring.modulith.events.staleness.check-interval=20ms"
+        };
+        TransactionId transaction;
+        try (RunningService crashed = new RunningService(List.of(Listener.class), settings)) {
+            transaction = crashed.call(() -> {
+                        crashed.work().shopBranch(() -> crashed.context().publishEvent(new Sold("recovered")));
+                        crashed.bean(LocalBranches.class).prepare(TransactionContext.current());
+                    })
+                    .transaction();
+            SeveralDatabasesSetupTest.crash(crashed.shop());
+        }
+
+        try (RunningService restarted = new RunningService(List.of(Listener.class, Resubmission.class), settings)) {
+            List<String> received = restarted.bean(Listener.class).received();
+            assertThat(received).isEmpty();
+            new RunningService.Call(transaction, List.of(), restarted.bean(CoordinatorClient.class)).commit();
+
+            RunningService.soon().untilAsserted(() -> assertThat(received).containsOnly("recovered"));
+        }
     }
 
     @Test

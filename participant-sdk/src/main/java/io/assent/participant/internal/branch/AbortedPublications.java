@@ -13,12 +13,15 @@ import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.core.TargetEventPublication;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Releases the publications of aborted transactions from Spring Modulith's registry. The registry keeps each one in
  * memory until its listener has run, which never happens after a rollback.
+ *
+ * <p>A publication is released by the transaction whose commit would have called its listener.
  */
 public final class AbortedPublications extends StaticMethodMatcherPointcut implements MethodInterceptor {
 
@@ -28,9 +31,11 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
 
     private final SimpleAsyncTaskExecutor threads = new SimpleAsyncTaskExecutor("assent-publications-");
     private final Supplier<EventPublicationRegistry> registry;
+    private final UnitsOfWork units;
 
     /** Creates the advice, which is also its own pointcut. */
-    public AbortedPublications(Supplier<EventPublicationRegistry> registry) {
+    public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitsOfWork units) {
+        this.units = units;
         this.registry = registry;
         threads.setVirtualThreads(true);
         threads.setConcurrencyLimit(MAX_CONCURRENT_RELEASES);
@@ -44,17 +49,31 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        Object stored = invocation.proceed();
         TransactionContext context = TransactionContext.current();
+        if (context != null) {
+            rejectIfReadOnly();
+        }
+        Object stored = invocation.proceed();
         if (context != null && stored instanceof Collection<?> publications) {
             TransactionSynchronization release = new Release(publications);
             if (TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(release);
-            } else if (context.isInitiated() && context.isActiveOnThisThread()) {
+            } else if (context.isInitiated() && context.isActiveOnThisThread() && !units.isIndependent()) {
                 context.registerSynchronization(release);
             }
         }
         return stored;
+    }
+
+    /** Such a transaction need not be a unit of work, so its commit could call the listener before the outcome. */
+    private static void rejectIfReadOnly() {
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new IllegalTransactionStateException(
+                    "An event cannot be published in a read-only transaction, because"
+                            + " it could be delivered even if the distributed transaction aborts. Remove readOnly = true, or"
+                            + " publish the event after that method has returned.");
+        }
     }
 
     private final class Release implements TransactionSynchronization {

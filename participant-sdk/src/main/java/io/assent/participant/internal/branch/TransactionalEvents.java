@@ -29,13 +29,16 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
     @Override
     public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
         ApplicationListener<?> unused = super.createApplicationListener(beanName, type, method); // Validates it.
-        return new Listener(beanName, type, method);
+        return new Listener(beanName, type, method, units);
     }
 
-    private final class Listener extends TransactionalApplicationListenerMethodAdapter {
+    static class Listener extends TransactionalApplicationListenerMethodAdapter {
 
-        Listener(String beanName, Class<?> type, Method method) {
+        private final UnitsOfWork units;
+
+        Listener(String beanName, Class<?> type, Method method, UnitsOfWork units) {
             super(beanName, type, method);
+            this.units = units;
         }
 
         @Override
