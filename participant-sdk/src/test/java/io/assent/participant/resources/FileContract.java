@@ -4,12 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.file.FileConflictException;
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionInterceptor;
+import io.assent.participant.internal.action.PendingAction;
+import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Vote;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -22,10 +31,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.dao.CannotAcquireLockException;
 
 /** The guarantees of transactional files that depend on the database, because it holds their locks. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FileContract {
+
+    private static final String KEY_OF_WRITTEN = "ccc0e8da6b80e08e80d75a89afe11e8f2d5cd0f29a10f782104ca5f2648e8903";
 
     @AutoClose
     RunningService service;
@@ -132,6 +144,8 @@ abstract class FileContract {
                     done++;
                 } catch (FileConflictException retried) {
                     assertThat(retried).hasMessageContaining("counter");
+                } catch (CannotAcquireLockException deadlock) {
+                    assertThat(deadlock).hasCauseInstanceOf(SQLException.class);
                 }
             }
         };
@@ -144,6 +158,81 @@ abstract class FileContract {
         service.awaitActions();
 
         assertThat(root.resolve("counter")).hasSize(20);
+    }
+
+    @Test
+    @Tag("R7")
+    void theLockKeyOfAPathKeepsItsStoredFormat() {
+        RunningService.Call call = service.call(() -> service.work().shopBranch(() -> write("./Written", "new")));
+        List<String> keys = service.shop().queryForList("SELECT lock_key FROM assent_action", String.class);
+        call.abort();
+
+        assertThat(keys).containsExactly(KEY_OF_WRITTEN);
+    }
+
+    /** Waits for the journal's lock timeout of five seconds. */
+    @Test
+    @FullTierTest
+    void aLockTimeoutInTheJournalIsNotBlamedOnAnotherTransaction() throws SQLException {
+        try (Connection operator = service.shop().getDataSource().getConnection();
+                Statement statement = operator.createStatement()) {
+            operator.setAutoCommit(false);
+            statement.execute("INSERT INTO assent_action (transaction_id, action_id, handler_name, argument_json,"
+                    + " created_at, next_attempt_at, lock_key) VALUES ('', '', '', '', 0, 0, '" + KEY_OF_WRITTEN
+                    + "')");
+
+            assertThatThrownBy(() -> service.work().distributed(() -> write("written", "new")))
+                    .isExactlyInstanceOf(CannotAcquireLockException.class)
+                    .hasMessageContaining("Failed to record the action")
+                    .hasCauseInstanceOf(SQLException.class);
+            operator.rollback();
+        }
+    }
+
+    /** On InnoDB, a statement of the journal that locked a gap or a neighbouring row would wait for these branches. */
+    @Test
+    void preparedBranchesDoNotDelayTheChangesOfOtherFiles() {
+        List<RunningService.Call> prepared = new ArrayList<>();
+        List<RunningService.Call> neighbours = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            neighbours.add(prepare("neighbour" + i));
+            prepared.add(prepare("prepared" + i));
+        }
+        try {
+            neighbours.removeFirst().abort();
+            neighbours.forEach(RunningService.Call::commit);
+            for (int i = 0; i < 3; i++) {
+                // Each round uses the lock key that the previous one has deleted.
+                awaitOnly(prepared);
+                prepare("neighbour0").commit();
+            }
+            awaitOnly(prepared);
+            assertThat(root.toFile().list()).contains("neighbour0", "neighbour1", "neighbour2");
+            assertThat(root).isDirectoryNotContaining("glob:**/prepared*");
+        } finally {
+            prepared.forEach(RunningService.Call::commit);
+        }
+
+        service.awaitActions();
+        assertThat(root.toFile().list()).contains("prepared0", "prepared1", "prepared2");
+    }
+
+    private RunningService.Call prepare(String path) {
+        return service.call(() -> {
+            service.work().shopBranch(() -> write(path, "new"));
+            assertThat(service.bean(LocalBranches.class).prepare(TransactionContext.current()))
+                    .extracting(branch -> branch.member().vote())
+                    .containsExactly(Vote.YES);
+        });
+    }
+
+    private void awaitOnly(List<RunningService.Call> calls) {
+        RunningService.soon()
+                .untilAsserted(() -> assertThat(service.actions())
+                        .extracting(PendingAction::transaction)
+                        .containsExactlyInAnyOrderElementsOf(calls.stream()
+                                .map(RunningService.Call::transaction)
+                                .toList()));
     }
 
     @Test

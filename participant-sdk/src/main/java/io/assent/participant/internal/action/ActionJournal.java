@@ -48,7 +48,8 @@ public interface ActionJournal {
      * Durably writes the intent in a separate transaction. Fails if the branch no longer accepts work.
      *
      * @param lockKey a key that no other intent may have at the same time (rule R7), or null
-     * @throws org.springframework.dao.ConcurrencyFailureException if another intent has the key
+     * @throws org.springframework.dao.DuplicateKeyException if another intent has the key
+     * @throws org.springframework.dao.CannotAcquireLockException after a lock timeout or a deadlock
      */
     void writeIntent(BranchAccess branch, Intent intent, @Nullable String lockKey);
 

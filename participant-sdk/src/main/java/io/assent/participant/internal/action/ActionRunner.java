@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** The ways of running actions that the SDK's support for files and caches needs in addition to {@link Actions}. */
+/** Adds the locks that the SDK's support for files needs to {@link Actions}. */
 public interface ActionRunner extends Actions {
 
     /**
@@ -25,13 +25,4 @@ public interface ActionRunner extends Actions {
      * @param reserve the try step, which runs instead of the handler's
      */
     <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve);
-
-    /**
-     * Runs an action in each branch of this service that may have changed data. Confirm is therefore called after the
-     * last of these branches has committed. If the action cannot be recorded, the transaction aborts.
-     */
-    <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument);
-
-    /** Returns whether this thread's changes belong to a transaction that the coordinators decide. */
-    boolean isInDistributedTransaction();
 }

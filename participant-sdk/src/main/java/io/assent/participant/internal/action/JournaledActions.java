@@ -7,6 +7,7 @@ import io.assent.participant.internal.action.ActionJournal.Intent;
 import io.assent.participant.internal.branch.ActionUnits;
 import io.assent.participant.internal.branch.ActionUnits.WritingUnit;
 import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DuplicateKeyException;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /** Runs the try step of actions between their two journal entries (rules R1 and R2). */
@@ -66,7 +68,10 @@ public final class JournaledActions implements ActionRunner {
         });
     }
 
-    @Override
+    /**
+     * Runs an action in each branch of this service that may have changed data. Confirm is therefore called after the
+     * last of these branches has committed. If the action cannot be recorded, the transaction aborts.
+     */
     public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument) {
         NamedHandler named = handlers.of(handler);
         try {
@@ -85,7 +90,7 @@ public final class JournaledActions implements ActionRunner {
         }
     }
 
-    @Override
+    /** Returns whether this thread's changes belong to a transaction that the coordinators decide. */
     public boolean isInDistributedTransaction() {
         return units.isInDistributedTransaction();
     }
@@ -124,10 +129,13 @@ public final class JournaledActions implements ActionRunner {
             try {
                 journal.writeIntent(unit.access(), intent, lock.key());
                 return;
-            } catch (ConcurrencyFailureException locked) {
-                boolean own = journal.holderOf(lock.key()).equals(Optional.of(unit.transaction()));
+            } catch (DuplicateKeyException | CannotAcquireLockException failure) {
+                Optional<TransactionId> holder = journal.holderOf(lock.key());
+                boolean own = holder.equals(Optional.of(unit.transaction()));
                 if (own || until.isOver()) {
-                    throw lock.conflict().apply(own);
+                    // A lock timeout or a deadlock alone does not show that another action has the key.
+                    boolean taken = holder.isPresent() || failure instanceof DuplicateKeyException;
+                    throw taken ? lock.conflict().apply(own) : failure;
                 }
                 LockSupport.parkNanos(LOCK_POLL_INTERVAL.toNanos());
             }

@@ -38,16 +38,6 @@ public final class LocalActions implements ActionRunner {
         Object unused = completion.record(reserve.apply(completion.id));
     }
 
-    @Override
-    public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument) {
-        Object unused = run(handler, argument);
-    }
-
-    @Override
-    public boolean isInDistributedTransaction() {
-        return false;
-    }
-
     private static Completion register(NamedHandler named, Object argument) {
         Completion completion = new Completion(named, named.writeArgument(argument));
         if (!TransactionSynchronizationManager.isActualTransactionActive()

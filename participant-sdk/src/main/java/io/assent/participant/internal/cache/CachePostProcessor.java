@@ -3,6 +3,7 @@ package io.assent.participant.internal.cache;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.action.ActionRunner;
+import io.assent.participant.internal.action.JournaledActions;
 import java.lang.reflect.Modifier;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -66,12 +67,15 @@ public final class CachePostProcessor implements BeanPostProcessor {
         return new VersionedCache(values, versions, new VersionedCache.Invalidations() {
             @Override
             public boolean isInDistributedTransaction() {
-                return TransactionContext.current() != null && actions.get().isInDistributedTransaction();
+                return TransactionContext.current() != null
+                        && actions.get() instanceof JournaledActions journaled
+                        && journaled.isInDistributedTransaction();
             }
 
             @Override
             public void record(@Nullable String key) {
-                actions.get().runInChangedBranches(handler.get(), new CacheInvalidation.Entry(managerName, name, key));
+                ((JournaledActions) actions.get())
+                        .runInChangedBranches(handler.get(), new CacheInvalidation.Entry(managerName, name, key));
             }
         });
     }

@@ -19,9 +19,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.DuplicateKeyException;
 
 /**
  * An {@link ActionJournal} in the tables {@code assent_action} and {@code assent_action_result}.
@@ -259,11 +260,13 @@ final class DatabaseJournal implements ActionJournal {
         try {
             return transactions.run(work);
         } catch (SQLException e) {
+            String message = "Failed to " + operation + ": " + e.getMessage();
+            if (dialect.isDuplicateKey(e)) {
+                throw new DuplicateKeyException(message, e);
+            }
             // InnoDB also reports a deadlock (class 40) when several inserts wait for a key that is being deleted.
-            if (dialect.isDuplicateKey(e)
-                    || dialect.isLockTimeout(e)
-                    || String.valueOf(e.getSQLState()).startsWith("40")) {
-                throw new ConcurrencyFailureException("Failed to " + operation + ": " + e.getMessage(), e);
+            if (dialect.isLockTimeout(e) || String.valueOf(e.getSQLState()).startsWith("40")) {
+                throw new CannotAcquireLockException(message, e);
             }
             throw failure(operation, e);
         }
