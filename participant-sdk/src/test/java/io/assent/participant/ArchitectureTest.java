@@ -59,7 +59,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule FILES_ARE_ACTIONS = HouseRules.arrow(
-            ROOT + ".internal.file", "files need no access to a branch", ROOT, ROOT + ".file", ACTION_API, ACTION);
+            ROOT + ".internal.file", "files need no access to a branch", ROOT, ROOT + ".file", API, ACTION_API, ACTION);
 
     @ArchTest
     static final ArchRule CACHES_ARE_ACTIONS = HouseRules.arrow(

@@ -20,7 +20,7 @@ import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientException;
 
-/** Sends orders to the sample shop, and remembers what it was told about each. Thread-safe. */
+/** Sends orders to the sample shop, and records the reported outcome of each. Thread-safe. */
 public final class ShopClient {
 
     static final long OPENING_CENTS = 1_000_000;
@@ -117,7 +117,7 @@ public final class ShopClient {
         results.put(id, commit ? Attempt.Result.COMMITTED : Attempt.Result.ABORTED);
     }
 
-    /** Returns what the client was told about each order. */
+    /** Returns the reported outcome of each order. */
     public Map<String, Attempt.Result> results() {
         return Collections.unmodifiableMap(results);
     }

@@ -83,35 +83,43 @@ public final class BranchListener implements TransactionExecutionListener {
         if (context == null) {
             return;
         }
-        BranchWork branchWork = units.isImplicit(context) || units.current().isPresent()
-                ? units.participants().of(manager).orElse(null)
-                : null;
-        boolean suspended = branchWork != null && units.unitOf(branchWork).isPresent();
-        if (transaction.isReadOnly() && (branchWork == null || suspended || !branchWork.hasWork(context))) {
-            if (branchWork != null && units.current().isPresent()) {
-                context.idIfBegun().ifPresent(id -> branchWork.rejectIfHeldElsewhere(context, id));
+        boolean nested = units.current().isPresent();
+        BranchWork participant = units.participants().of(manager).orElse(null);
+        if (participant == null || !(nested || units.isImplicit(context))) {
+            rejectIfWriting(transaction);
+            return;
+        }
+        boolean suspended = units.unitOf(participant).isPresent();
+        boolean hasWorkToRead = !suspended && participant.workIn(context).isPresent();
+        if (transaction.isReadOnly() && !hasWorkToRead) {
+            if (nested) {
+                context.idIfBegun().ifPresent(id -> participant.rejectIfHeldElsewhere(context, id));
             }
             return;
         }
         if (suspended) {
             throw foreignTransaction();
         }
-        if (branchWork != null) {
-            requireSynchronization();
-            branchWork
-                    .begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
-                    .startAs(transaction, name);
-        } else if (!BeanCreation.isInProgress()) {
-            throw new WorkOutsideBranchException(
-                    units.participants().main().isPresent()
-                            ? "A transaction of \"" + name
-                                    + "\" would begin inside a distributed transaction but outside its branch."
-                                    + " Annotate the method with @Branch, or make it read-only."
-                            : "A transaction of \"" + name
-                                    + "\" would begin inside a distributed transaction, but this service has"
-                                    + " no participant ID. Set assent.participant.id, or make the transaction"
-                                    + " read-only.");
+        requireSynchronization();
+        participant
+                .begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
+                .startAs(transaction, name);
+    }
+
+    /** Rejects a transaction outside the branch, unless it only reads or initializes a bean. */
+    private void rejectIfWriting(TransactionExecution transaction) {
+        if (transaction.isReadOnly() || BeanCreation.isInProgress()) {
+            return;
         }
+        throw new WorkOutsideBranchException(
+                units.participants().main().isPresent()
+                        ? "A transaction of \"" + name
+                                + "\" would begin inside a distributed transaction but outside its branch."
+                                + " Annotate the method with @Branch, or make it read-only."
+                        : "A transaction of \"" + name
+                                + "\" would begin inside a distributed transaction, but this service has"
+                                + " no participant ID. Set assent.participant.id, or make the transaction"
+                                + " read-only.");
     }
 
     private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {

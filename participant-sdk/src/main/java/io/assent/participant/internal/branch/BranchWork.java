@@ -23,7 +23,6 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
-import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
@@ -100,21 +99,14 @@ public final class BranchWork {
                 .isPresent();
     }
 
-    /** Returns whether this instance holds a branch with work for the transaction. */
-    boolean hasWork(TransactionContext context) {
-        return context.idIfBegun()
-                .flatMap(branches::find)
-                .flatMap(LiveBranch::work)
-                .isPresent();
+    /** Returns the work of the transaction's branch, if this instance holds one. */
+    Optional<Work> workIn(TransactionContext context) {
+        return context.idIfBegun().flatMap(branches::find).flatMap(LiveBranch::work);
     }
 
     /** Returns whether this instance holds a branch that may have changed data in the transaction. */
     boolean hasChanges(TransactionContext context) {
-        return context.idIfBegun()
-                .flatMap(branches::find)
-                .flatMap(LiveBranch::work)
-                .filter(Work::writing)
-                .isPresent();
+        return workIn(context).filter(Work::writing).isPresent();
     }
 
     /**
@@ -171,17 +163,13 @@ public final class BranchWork {
     private List<Object> resourcesInTransactions() {
         return units.participants().all().stream()
                 .flatMap(participant -> participant.manager().map(RequestResources::boundTo).stream())
-                .filter(resource ->
-                        resource instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction())
+                .filter(RequestResources::isInTransaction)
                 .toList();
     }
 
     /** Makes the request's persistence context give its connection back, before and after a nested unit uses it. */
     void releaseRequestConnection(PlatformTransactionManager manager) {
-        Object resource = RequestResources.boundTo(manager);
-        if (resource != null) {
-            binding.orm().get().releaseConnection(resource);
-        }
+        RequestResources.release(manager, binding.orm().get());
     }
 
     private void checkCanBegin(TransactionContext context, TransactionId transaction, Optional<BranchMember> previous) {

@@ -107,9 +107,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         }
         BEGINNING.remove();
         boolean nested = units.current().isPresent();
-        if (nested
-                ? definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW
-                : isTemplate(definition, TransactionDefinition.PROPAGATION_REQUIRES_NEW) && units.isBetweenUnits()) {
+        if (isIndependent(definition, nested)) {
             independent.put(transaction, units.enterIndependentScope());
         } else {
             beginUnit(status, definition, nested);
@@ -120,6 +118,14 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
             endIndependence(transaction);
             throw failure;
         }
+    }
+
+    /** Between units, {@link LocalTransactionInterceptor} has already applied the propagation of an annotated method. */
+    private boolean isIndependent(TransactionDefinition definition, boolean nested) {
+        if (definition.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
+            return false;
+        }
+        return nested || (isTemplate(definition) && units.isBetweenUnits());
     }
 
     /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
@@ -137,8 +143,8 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     private void synchronize(DefaultTransactionStatus status, TransactionDefinition definition, ThrowingCall prepare)
             throws Throwable {
         prepare.run();
-        if (!isTemplate(definition, TransactionDefinition.PROPAGATION_NOT_SUPPORTED)
-                || !units.isBetweenUnits() && !(units.isInUnit() && listener.isDirectlyInsideOtherParticipant())) {
+        boolean notSupported = definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+        if (!(notSupported && isTemplate(definition) && hasNoUnitToSuspend())) {
             return;
         }
         if (!status.isNewSynchronization()) {
@@ -155,6 +161,11 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         });
     }
 
+    /** Returns whether work belongs to the distributed transaction although this manager has no unit running. */
+    private boolean hasNoUnitToSuspend() {
+        return units.isBetweenUnits() || (units.isInUnit() && listener.isDirectlyInsideOtherParticipant());
+    }
+
     private void cleanUp(Object transaction, ThrowingCall doCleanUp) throws Throwable {
         try {
             doCleanUp.run();
@@ -164,9 +175,8 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     /** Spring's advice passes the attributes of an annotated method as a {@link DelegatingTransactionAttribute}. */
-    private static boolean isTemplate(TransactionDefinition definition, int propagation) {
-        return definition.getPropagationBehavior() == propagation
-                && !(definition instanceof DelegatingTransactionAttribute);
+    private static boolean isTemplate(TransactionDefinition definition) {
+        return !(definition instanceof DelegatingTransactionAttribute);
     }
 
     private void endIndependence(Object transaction) {

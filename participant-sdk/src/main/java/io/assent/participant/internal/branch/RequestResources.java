@@ -3,6 +3,7 @@ package io.assent.participant.internal.branch;
 import io.assent.participant.TransactionContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -19,7 +20,15 @@ final class RequestResources {
 
     /** Returns the resource that the manager would find, or null if there is none or a transaction is using it. */
     static @Nullable Object find(@Nullable PlatformTransactionManager manager) {
-        return TransactionSynchronizationManager.isActualTransactionActive() ? null : boundTo(manager);
+        Object resource = boundTo(manager);
+        return isInTransaction(resource) && TransactionSynchronizationManager.isActualTransactionActive()
+                ? null
+                : resource;
+    }
+
+    /** Returns whether the resource takes part in a transaction. The thread's transaction may be another manager's. */
+    static boolean isInTransaction(@Nullable Object resource) {
+        return resource instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
     }
 
     /** Returns the resource that the manager would find, or null if there is none. */

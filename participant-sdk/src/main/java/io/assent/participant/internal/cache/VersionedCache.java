@@ -26,6 +26,13 @@ final class VersionedCache implements Cache {
 
     private static final int MAX_KEY_LENGTH = 10_000;
 
+    private static final ClassValue<Boolean> HAS_TEXT = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            return type.isArray() || ClassUtils.getMethod(type, "toString").getDeclaringClass() != Object.class;
+        }
+    };
+
     /** Decides when an invalidation takes effect. */
     interface Invalidations {
 
@@ -63,14 +70,14 @@ final class VersionedCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        String version = invalidations.isInDistributedTransaction() ? null : versions.get(text(key), String.class);
-        return version == null ? null : values.get(new SimpleKey(version, key));
+        Object versioned = readableKey(key);
+        return versioned == null ? null : values.get(versioned);
     }
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-        String version = invalidations.isInDistributedTransaction() ? null : versions.get(text(key), String.class);
-        return version == null ? null : values.get(new SimpleKey(version, key), type);
+        Object versioned = readableKey(key);
+        return versioned == null ? null : values.get(versioned, type);
     }
 
     @Override
@@ -95,6 +102,12 @@ final class VersionedCache implements Cache {
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
         return mayFill() ? values.retrieve(versioned(key), loader) : loader.get();
+    }
+
+    /** Returns the key under which the value is stored, or null if there is none or this thread must not read it. */
+    private @Nullable Object readableKey(Object key) {
+        String version = invalidations.isInDistributedTransaction() ? null : versions.get(text(key), String.class);
+        return version == null ? null : new SimpleKey(version, key);
     }
 
     /** A transaction may read its own changes, or a snapshot that is older than the version. */
@@ -163,8 +176,7 @@ final class VersionedCache implements Cache {
 
     /** Returns a text that is the same for equal keys on all instances. Different keys may share one. */
     private String text(Object key) {
-        if (!key.getClass().isArray()
-                && ClassUtils.getMethod(key.getClass(), "toString").getDeclaringClass() == Object.class) {
+        if (!HAS_TEXT.get(key.getClass())) {
             throw new IllegalArgumentException("A key of the cache \"" + getName() + "\" is a "
                     + key.getClass().getName()
                     + ", which has no toString method. Use a string, a number or a record as the key.");

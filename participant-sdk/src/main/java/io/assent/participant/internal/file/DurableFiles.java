@@ -69,7 +69,7 @@ final class DurableFiles {
         return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 
-    static MessageDigest sha256() {
+    private static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

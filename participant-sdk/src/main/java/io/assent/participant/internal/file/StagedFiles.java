@@ -1,10 +1,9 @@
 package io.assent.participant.internal.file;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.assent.participant.file.FileConflictException;
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionRunner;
+import io.assent.protocol.api.Sha256;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -63,7 +62,7 @@ public final class StagedFiles implements TransactionalFiles {
     private static String lockKey(String path) {
         String folded =
                 Normalizer.normalize(path.toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
-        return HexFormat.of().formatHex(DurableFiles.sha256().digest(folded.getBytes(UTF_8)));
+        return HexFormat.of().formatHex(Sha256.of(folded));
     }
 
     private static RuntimeException conflict(String path, boolean ownTransaction) {

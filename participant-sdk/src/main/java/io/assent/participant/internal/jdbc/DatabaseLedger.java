@@ -68,10 +68,12 @@ final class DatabaseLedger implements Ledger {
 
     /** Returns the value of an entry, after inserting the initial one unless another instance is faster. */
     String computeIfAbsent(String key, Supplier<String> initial) throws SQLException {
-        if (get(key).isEmpty()) {
-            put(key, initial.get());
+        Optional<String> stored = get(key);
+        if (stored.isPresent()) {
+            return stored.get();
         }
-        return get(key).orElse("");
+        String value = initial.get();
+        return insert(key, value) ? value : get(key).orElse("");
     }
 
     private Optional<String> get(String key) throws SQLException {
@@ -106,7 +108,7 @@ final class DatabaseLedger implements Ledger {
             return true;
         }
         try {
-            put(INCARNATION + incarnation, incarnation);
+            computeIfAbsent(INCARNATION + incarnation, () -> incarnation);
             incarnations.add(incarnation);
             return true;
         } catch (SQLException e) {
@@ -133,7 +135,7 @@ final class DatabaseLedger implements Ledger {
         }
         try {
             String key = HORIZON + incarnation;
-            put(key, horizon);
+            computeIfAbsent(key, () -> horizon);
             transactions.run(connection -> Sql.execute(
                     connection,
                     "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?",
@@ -152,17 +154,17 @@ final class DatabaseLedger implements Ledger {
         return id.substring(0, TransactionId.INCARNATION_TEXT_LENGTH);
     }
 
-    /** Inserts the entry unless the key already exists. */
-    private void put(String key, String value) throws SQLException {
+    /** Inserts the entry, or returns false if the key already exists. */
+    private boolean insert(String key, String value) throws SQLException {
         try {
-            transactions.run(connection -> Sql.text(connection, select, key).isPresent()
-                    ? 0
-                    : Sql.execute(
-                            connection, "INSERT INTO " + table + " (meta_key, meta_value) VALUES (?, ?)", key, value));
+            transactions.run(connection -> Sql.execute(
+                    connection, "INSERT INTO " + table + " (meta_key, meta_value) VALUES (?, ?)", key, value));
+            return true;
         } catch (SQLException e) {
             if (!dialect.isDuplicateKey(e)) {
                 throw e;
             }
+            return false;
         }
     }
 }
