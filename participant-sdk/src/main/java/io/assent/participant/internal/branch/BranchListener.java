@@ -42,7 +42,7 @@ public final class BranchListener implements TransactionExecutionListener {
         }
         if (units.current().isPresent() && !transaction.isReadOnly()) {
             throw new WorkOutsideBranchException("The transaction manager \"" + name
-                    + "\" is final or a proxy, so the SDK cannot tell whether its transaction is meant to join the"
+                    + "\" is final or a proxy, so the SDK cannot determine whether its transaction is meant to join the"
                     + " enclosing branch of another database. Annotate the method with @Branch(\"" + name + "\").");
         }
         beginUnit(transaction);
