@@ -1,5 +1,8 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.catalog.CatalogBootstrap;
+import io.assent.coordinator.catalog.CatalogTasks;
+import io.assent.coordinator.catalog.ReplicaHost;
 import io.assent.coordinator.delivery.HorizonSource;
 import io.assent.coordinator.leader.Archive;
 import io.assent.coordinator.leader.Capacity;
@@ -14,6 +17,7 @@ import io.assent.coordinator.leader.RuntimeSettings;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.membership.Joining;
 import io.assent.coordinator.membership.VersionTask;
+import io.assent.coordinator.node.LockedDirectory;
 import io.assent.coordinator.node.ProcessEnd;
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.PaxosCommit;
@@ -27,18 +31,18 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.NodeProperties;
-import io.assent.protocol.state.SlotRange;
 import io.assent.transport.Tls;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.Duration;
-import java.util.ArrayList;
+import java.io.IOException;
 import java.util.List;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
@@ -48,9 +52,6 @@ import org.springframework.context.event.EventListener;
 class EngineConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineConfiguration.class);
-
-    /** The log address of a standalone node, which no peer needs to reach: any free loopback port. */
-    private static final String UNREACHABLE = "127.0.0.1:0";
 
     private final ClusterLayout layout;
     private final RuntimeProperties properties;
@@ -72,31 +73,25 @@ class EngineConfiguration {
     /** Creates the Raft node. {@link EngineLifecycle} closes it after the web server has stopped. */
     @Bean(destroyMethod = "")
     RaftNode raftNode(
-            NodeProperties node,
-            ClusterProperties cluster,
-            LogProperties properties,
-            ProcessEnd end,
-            MeterRegistry meters,
-            SslBundles bundles) {
+            LogProperties properties, ProcessEnd end, MeterRegistry meters, SslBundles bundles, Topology topology) {
         String name = properties.sslBundle();
         Tls tls = name == null ? null : Tls.of("assent.raft.ssl-bundle", name, bundles);
-        return new RaftNode(topology(node, cluster), properties, end, meters, tls);
+        return new RaftNode(topology, properties, end, meters, tls);
     }
 
-    private Topology topology(NodeProperties node, ClusterProperties cluster) {
-        return new Topology(
-                layout.self().id(),
+    /** Determines the groups of this node, for which it may have to ask other nodes. */
+    @Bean
+    Topology topology(NodeProperties node, ClusterProperties cluster, CatalogBootstrap bootstrap) {
+        try {
+            bootstrap.load(RaftNode.hasLogs(node.dataDir()));
+        } catch (IOException e) {
+            throw LockedDirectory.unusable(node.dataDir(), e);
+        }
+        return Topology.of(
+                layout.catalog(),
+                node.id(),
+                layout.self().raft(),
                 node.dataDir(),
-                layout.nodes().stream()
-                        .map(n -> new Topology.Peer(n.id(), n.raft() == null ? UNREACHABLE : n.raft()))
-                        .toList(),
-                layout.groups().stream()
-                        .map(group -> new Topology.Group(
-                                group.id(),
-                                group.replicas().stream()
-                                        .map(ClusterLayout.Node::id)
-                                        .toList()))
-                        .toList(),
                 layout.joinedThrough() != null,
                 cluster.restore());
     }
@@ -109,38 +104,63 @@ class EngineConfiguration {
     /** Exposes only the logs, so that transaction processing does not depend on the Raft node. */
     @Bean
     Logs logs(RaftNode node) {
-        List<Log> hosted = node.hosted();
-        return () -> hosted;
+        return new NodeLogs(node);
+    }
+
+    private record NodeLogs(Logs node) implements Logs {
+
+        @Override
+        public List<Log> hosted() {
+            return node.hosted();
+        }
+
+        @Override
+        public List<Log> established() {
+            return node.established();
+        }
+
+        @Override
+        public boolean awaitsAdmission() {
+            return node.awaitsAdmission();
+        }
     }
 
     @Bean
-    HostedGroups hostedGroups(
+    GroupHost.Parts groupParts(
             @Qualifier("logs") Logs logs,
             Delivery delivery,
             AcceptorsByGroup acceptors,
             SteadyClock clock,
             Observer observer,
             Archive archive) {
-        List<GroupRuntime> groups = new ArrayList<>();
-        for (Log log : logs.hosted()) {
+        Function<Log, GroupRuntime> runtimes = log -> {
             int number = log.state().group();
-            boolean alone = layout.groups().get(number).replicas().size() == 1;
-            Duration heartbeat = alone ? Duration.ZERO : properties.heartbeat(); // Keeps followers fresh.
-            List<SlotRange> slots = List.of(layout.slotsOf(number));
             RuntimeSettings settings = new RuntimeSettings(
                     properties.limits(),
                     properties.intent(),
-                    slots,
-                    heartbeat,
+                    layout.catalog().slots().slotsOf(number),
+                    properties.heartbeat(),
                     clock,
                     observer,
                     archive,
                     live,
                     capacity);
             Acceptors ofGroup = acceptors.of(number);
-            groups.add(new GroupRuntime(number, log, delivery, leader -> new PaxosCommit(leader, ofGroup), settings));
-        }
-        return new HostedGroups(groups);
+            return new GroupRuntime(number, log, delivery, leader -> new PaxosCommit(leader, ofGroup), settings);
+        };
+        return new GroupHost.Parts(
+                logs, new HostedGroups(logs.hosted().stream().map(runtimes).toList()), acceptors, runtimes);
+    }
+
+    @Bean
+    HostedGroups hostedGroups(GroupHost.Parts parts) {
+        return parts.groups();
+    }
+
+    @Bean
+    ReplicaHost groupHost(
+            RaftNode node, GroupHost.Parts parts, MeterRegistry meters, ApplicationEventPublisher events) {
+        return new GroupHost(node, parts, meters, events);
     }
 
     /** Looks up the groups lazily to break a cycle: the groups need the delivery, which needs their horizons. */
@@ -150,22 +170,26 @@ class EngineConfiguration {
     }
 
     @Bean
+    EngineLifecycle.Tasks engineTasks(VersionTask version, CatalogTasks catalog) {
+        return new EngineLifecycle.Tasks(version, catalog);
+    }
+
+    @Bean
     EngineLifecycle engineLifecycle(
             RaftNode node,
             HostedGroups groups,
             OwnAcceptors acceptors,
             Joining joining,
             MarkerVersion storedVersion,
-            VersionTask versionTask) {
-        return new EngineLifecycle(node, groups, acceptors, joining, storedVersion, versionTask);
+            EngineLifecycle.Tasks tasks) {
+        return new EngineLifecycle(node, groups, acceptors, joining, storedVersion, tasks);
     }
 
     @EventListener(ApplicationStartedEvent.class)
     void logSingleNode() {
         if (layout.isAlone()) {
             LOG.info("Running as a single node. Acknowledged decisions are durable, but no transaction"
-                    + " can complete while this node is down. Configure three nodes in"
-                    + " assent.cluster.nodes to tolerate one node failure.");
+                    + " can complete while this node is down. Add two nodes to tolerate one node failure.");
         }
     }
 }

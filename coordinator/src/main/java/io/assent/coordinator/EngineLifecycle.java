@@ -1,5 +1,6 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.catalog.CatalogTasks;
 import io.assent.coordinator.leader.GroupRuntime;
 import io.assent.coordinator.membership.Joining;
 import io.assent.coordinator.membership.VersionTask;
@@ -35,9 +36,12 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
     private final OwnAcceptors acceptors;
     private final Joining joining;
     private final MarkerVersion storedVersion;
-    private final VersionTask versionTask;
+    private final Tasks tasks;
     private volatile boolean running;
     private volatile boolean awaitsGrants;
+
+    /** The background tasks that need running logs. */
+    record Tasks(VersionTask version, CatalogTasks catalog) {}
 
     EngineLifecycle(
             RaftNode node,
@@ -45,12 +49,12 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
             OwnAcceptors acceptors,
             Joining joining,
             MarkerVersion storedVersion,
-            VersionTask versionTask) {
+            Tasks tasks) {
         this.node = node;
         this.acceptors = acceptors;
         this.joining = joining;
         this.storedVersion = storedVersion;
-        this.versionTask = versionTask;
+        this.tasks = tasks;
         this.groups = groups;
     }
 
@@ -96,7 +100,8 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
             stop();
             throw e;
         }
-        versionTask.start();
+        tasks.version().start();
+        tasks.catalog().start();
     }
 
     private Stream<GroupRuntime> runtimes() {
@@ -117,7 +122,8 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
 
     @Override
     public synchronized void stop() {
-        versionTask.close();
+        tasks.catalog().close();
+        tasks.version().close();
         runtimes().forEach(GroupRuntime::close);
         acceptors.close();
         node.close();

@@ -1,6 +1,7 @@
 package io.assent.coordinator;
 
 import io.assent.coordinator.routing.ClusterProperties;
+import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.security.LocalHosts;
 import io.assent.transport.Tls;
 import java.net.URI;
@@ -37,10 +38,10 @@ class NetworkConfiguration {
     }
 
     @Bean
-    LocalHosts localHosts(ClusterProperties cluster, Environment environment) {
+    LocalHosts localHosts(NodeProperties self, ClusterProperties cluster, Environment environment) {
         Stream<String> nodes = Stream.concat(
                         cluster.nodes().stream().flatMap(node -> Stream.ofNullable(node.url())),
-                        Stream.ofNullable(cluster.join()))
+                        Stream.concat(Stream.ofNullable(cluster.join()), Stream.ofNullable(self.url())))
                 .map(URI::getHost);
         // ServerProperties has only the resolved address, not the name that was configured.
         Stream<String> address = Stream.ofNullable(environment.getProperty("server.address"));

@@ -23,6 +23,8 @@ class ArchitectureTest {
     private static final String ROUTING = "io.assent.coordinator.routing";
     private static final String SECURITY = "io.assent.coordinator.security";
     private static final String STORE = "io.assent.coordinator.store";
+    private static final String CLUSTER = "io.assent.protocol.cluster";
+    private static final String CATALOG = "io.assent.coordinator.catalog";
     private static final String NODE = "io.assent.coordinator.node";
 
     @ArchTest
@@ -44,6 +46,7 @@ class ArchitectureTest {
             IDS,
             MESSAGE,
             STATE,
+            CLUSTER,
             "io.assent.protocol.coordinator",
             "io.assent.protocol.twophase",
             "io.assent.protocol.threephase");
@@ -112,6 +115,7 @@ class ArchitectureTest {
     static final ArchRule MEMBERSHIP_ASKS = HouseRules.arrow(
             "io.assent.coordinator.membership..",
             "it asks groups as a whole to change their members or their leader, and for copies; the log does that",
+            CATALOG,
             IDS,
             API,
             STATE,
@@ -123,7 +127,27 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule ROUTING_STEERS_GROUPS = HouseRules.arrow(
-            ROUTING + "..", "nodes, groups and slots are known by name, not by transaction", IDS, API, STATE, LEADER);
+            ROUTING + "..",
+            "nodes, groups and slots are known by name, not by transaction",
+            IDS,
+            API,
+            STATE,
+            CLUSTER,
+            LEADER);
+
+    @ArchTest
+    static final ArchRule CATALOG_EXECUTES_THE_PLAN = HouseRules.arrow(
+            CATALOG + "..",
+            "it executes the planner's steps, and reaches the logs only through ports",
+            IDS,
+            API,
+            STATE,
+            CLUSTER,
+            LEADER,
+            ROUTING,
+            SECURITY,
+            "io.assent.coordinator.paxos.network",
+            NODE);
 
     @ArchTest
     static final ArchRule REST_IS_THE_SURFACE = HouseRules.arrow(

@@ -1,7 +1,12 @@
 package io.assent.coordinator;
 
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+import io.assent.coordinator.catalog.ReplicaHost;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.leader.ReplicaSets;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.membership.InMemoryVersion;
 import io.assent.coordinator.routing.ClusterLayout;
@@ -32,6 +37,7 @@ import org.springframework.context.annotation.Lazy;
     "io.assent.coordinator.routing",
     "io.assent.coordinator.paxos.network",
     "io.assent.coordinator.membership",
+    "io.assent.coordinator.catalog",
     "io.assent.coordinator.search",
     "io.assent.coordinator.security",
     "io.assent.coordinator.rest",
@@ -69,6 +75,19 @@ class FakeCoordinator {
     @Bean
     Logs logs(FakeGroup group) {
         return () -> List.of(group.log());
+    }
+
+    /** The fake group never gains or loses a replica. */
+    @Bean
+    ReplicaHost replicaHost(ClusterLayout layout) {
+        ReplicaHost host = mock(ReplicaHost.class);
+        when(host.replica()).thenReturn(layout.self().id());
+        return host;
+    }
+
+    @Bean
+    ReplicaSets replicaSets() {
+        return mock(ReplicaSets.class);
     }
 
     @Bean

@@ -3,12 +3,14 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.routing.ClusterProperties;
+import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.security.LocalHosts;
 import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -80,7 +82,10 @@ class LocalHostsTest {
                 .bindOrCreate("cluster", ClusterProperties.class);
 
         LocalHosts hosts = new NetworkConfiguration()
-                .localHosts(cluster, new MockEnvironment().withProperty("server.address", "laptop"));
+                .localHosts(
+                        new NodeProperties("n1", Path.of("data")),
+                        cluster,
+                        new MockEnvironment().withProperty("server.address", "laptop"));
 
         assertThat(List.of("node-1.test", "laptop")).allMatch(hosts::contains);
         assertThat(hosts.contains("node-2.test")).isFalse();

@@ -119,6 +119,9 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule PARTICIPANT_STANDS_ALONE = role("participant", ALONE);
 
+    @ArchTest
+    static final ArchRule CLUSTER_CHANGES_KNOW_NO_COMMIT_PROTOCOL = role("cluster", ALONE, "io.assent.protocol.api");
+
     private static ArchRule role(String simpleName, String because, String... others) {
         return HouseRules.arrow(
                 "io.assent.protocol." + simpleName + "..",

@@ -1,5 +1,6 @@
 package io.assent.coordinator.capacity;
 
+import io.assent.coordinator.leader.GroupOpened;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.RuntimeLimits;
 import io.assent.coordinator.leader.RuntimeProperties;
@@ -8,21 +9,35 @@ import io.assent.coordinator.raft.RaftNode;
 import io.assent.protocol.state.GroupState;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
 /** Publishes how far each group's retention horizon is overdue. While the horizon stands still, the store only grows. */
 @Component
 final class HorizonMetrics {
 
+    private final RuntimeLimits limits;
+    private final SteadyClock clock;
+    private final MeterRegistry meters;
+
     HorizonMetrics(RaftNode node, RuntimeProperties properties, SteadyClock clock, MeterRegistry meters) {
-        RuntimeLimits limits = properties.limits();
-        for (Log log : node.hosted()) {
-            Gauge.builder("assent.horizon.lag", () -> lagMillis(log.state(), limits, clock.millis()) / 1000.0)
-                    .description("Time since the oldest retained outcomes should have been discarded")
-                    .baseUnit("seconds")
-                    .tag("group", Integer.toString(log.state().group()))
-                    .register(meters);
-        }
+        this.limits = properties.limits();
+        this.clock = clock;
+        this.meters = meters;
+        node.hosted().forEach(this::register);
+    }
+
+    @EventListener
+    void onGroupOpened(GroupOpened event) {
+        register(event.log());
+    }
+
+    private void register(Log log) {
+        Gauge.builder("assent.horizon.lag", () -> lagMillis(log.state(), limits, clock.millis()) / 1000.0)
+                .description("Time since the oldest retained outcomes should have been discarded")
+                .baseUnit("seconds")
+                .tag("group", Integer.toString(log.state().group()))
+                .register(meters);
     }
 
     /** Returns the time since the horizon should have passed the oldest birth mark above it, or 0. */

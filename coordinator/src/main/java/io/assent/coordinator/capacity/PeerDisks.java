@@ -17,19 +17,14 @@ final class PeerDisks {
     private static final long EXPIRY_MILLIS = 30_000;
 
     private final String self;
-    private final List<ClusterLayout.Node> peers;
+    private final ClusterLayout layout;
     private final NodeClient client;
     private final SteadyClock clock;
     private final Map<String, Long> reportedLowAt = new ConcurrentHashMap<>();
 
     PeerDisks(ClusterLayout layout, NodeClient client, SteadyClock clock) {
         this.self = layout.self().id();
-        this.peers = layout.groups().stream()
-                .filter(group -> group.replicas().contains(layout.self()))
-                .flatMap(group -> group.replicas().stream())
-                .filter(node -> !node.equals(layout.self()))
-                .distinct()
-                .toList();
+        this.layout = layout;
         this.client = client;
         this.clock = clock;
     }
@@ -41,6 +36,12 @@ final class PeerDisks {
 
     /** Queries every peer, without waiting for the responses. */
     void refresh() {
+        List<ClusterLayout.Node> peers = layout.groups().stream()
+                .filter(group -> group.replicas().contains(layout.self()))
+                .flatMap(group -> group.replicas().stream())
+                .filter(node -> !node.equals(layout.self()))
+                .distinct()
+                .toList();
         for (ClusterLayout.Node peer : peers) {
             var unused = client.hasLowDisk(String.valueOf(peer.url()))
                     .thenAccept(response -> response.ifPresent(low -> record(peer.id(), low)));

@@ -159,10 +159,16 @@ final class Leader {
 
     /** Appends an empty entry if the log has been idle for a heartbeat interval, which keeps bounded reads fresh. */
     private void sendHeartbeat(long now) {
-        long interval = context.settings().heartbeat().toMillis();
-        if (interval > 0 && pipeline.isIdle() && now - pipeline.lastFlush() >= interval) {
+        if (now >= nextHeartbeatAt()) {
             pipeline.addBarrier(new CompletableFuture<>());
         }
+    }
+
+    private long nextHeartbeatAt() {
+        long interval = context.settings().heartbeat().toMillis();
+        return interval > 0 && pipeline.isIdle() && !context.log().isAlone()
+                ? pipeline.lastFlush() + interval
+                : Long.MAX_VALUE;
     }
 
     long millisUntilNextTask() {
@@ -170,9 +176,7 @@ final class Leader {
             return 0;
         }
         long now = context.now();
-        long interval = context.settings().heartbeat().toMillis();
-        long heartbeatAt = interval > 0 && pipeline.isIdle() ? pipeline.lastFlush() + interval : Long.MAX_VALUE;
-        long next = Math.min(heartbeatAt, Math.min(table.nextTimerAt(), retention.nextCheckAt()));
+        long next = Math.min(nextHeartbeatAt(), Math.min(table.nextTimerAt(), retention.nextCheckAt()));
         next = Math.min(next, Math.min(protocols.nextTaskAt(), registration.nextCheckAt()));
         next = Math.min(next, handover.nextCheckAt());
         return Math.max(0, Math.min(next - now, pipeline.millisUntilFlush(now)));
@@ -325,15 +329,11 @@ final class Leader {
         String key = begin.key();
         GroupState.KeyedBegin earlier = key == null ? null : state().findByKey(key);
         if (earlier != null) {
-            boolean sameDigest = earlier.digest().equals(begin.digest());
-            // The key's holder may be the only one who knows this transaction, so recover its outcome from the
-            // acceptors here. A matching request that starts the recovery must be retried.
-            boolean recovering = driver.recover(earlier.transaction()) != null;
-            request.response()
-                    .complete(
-                            sameDigest && recovering
-                                    ? LeaderAnswer.Plain.LEADER_CHANGED
-                                    : stateResponses.forDuplicateBegin(earlier.transaction(), sameDigest));
+            request.response().complete(respondToDuplicate(earlier, begin));
+            return;
+        }
+        if (key != null && !state().ownsSlotOf(key)) {
+            request.response().complete(LeaderAnswer.Plain.SLOT_ELSEWHERE);
             return;
         }
         if (rejectIfOverloaded(request)) {
@@ -366,6 +366,17 @@ final class Leader {
         if (key == null) {
             request.response().complete(new LeaderAnswer.Shown(entry.toView(), true));
         }
+    }
+
+    private LeaderAnswer respondToDuplicate(GroupState.KeyedBegin earlier, Group.Begin begin) {
+        boolean sameDigest = earlier.digest().equals(begin.digest());
+        // The key's holder may be the only one who knows this transaction, so recover its outcome from the acceptors
+        // here. A matching request that starts the recovery must be retried.
+        boolean recovering =
+                earlier.transaction().group() == context.group() && driver.recover(earlier.transaction()) != null;
+        return sameDigest && recovering
+                ? LeaderAnswer.Plain.LEADER_CHANGED
+                : stateResponses.forDuplicateBegin(earlier.transaction(), sameDigest);
     }
 
     /** Rejects a request for a new transaction if a limit is reached or a resource is short, and then returns true. */

@@ -25,6 +25,9 @@ public sealed interface LeaderAnswer {
     /** The idempotency key was already used by a begin request with a different body. */
     record KeyTaken(TransactionId by) implements LeaderAnswer {}
 
+    /** The idempotency key identifies a transaction of the given group, which must respond to the begin request. */
+    record KeyAtHome(int group) implements LeaderAnswer {}
+
     /**
      * A begin request was rejected because a resource is short.
      *

@@ -64,6 +64,18 @@ public interface Log {
      */
     String replica();
 
+    /** Returns whether the group has no other replica, not even one that is being added. */
+    default boolean isAlone() {
+        return false;
+    }
+
+    /** Returns the replicas whose acceptors a new term should use, which excludes one that is leaving (E4). */
+    default List<Replica> acceptorReplicas() {
+        return status().replicas().stream()
+                .filter(replica -> state().cluster().admitsAcceptorOn(replica.node()))
+                .toList();
+    }
+
     /**
      * Requests a leadership transfer to another replica, which starts a new term. Does nothing if this replica is not
      * the leader or no eligible replica is reachable. The only replica of a group, if eligible, steps down and is

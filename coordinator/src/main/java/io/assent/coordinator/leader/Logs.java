@@ -6,8 +6,21 @@ import java.util.Optional;
 /** Provides access to the replicated logs hosted on this node. */
 public interface Logs {
 
-    /** Returns the logs of the hosted groups, ordered by group number. Always returns the same log instances. */
+    /**
+     * Returns the logs of the hosted groups, ordered by group number. A group keeps its instance for as long as this node
+     * hosts it.
+     */
     List<Log> hosted();
+
+    /** Returns the hosted logs except those that a change of the cluster is creating, adding or removing. */
+    default List<Log> established() {
+        return hosted();
+    }
+
+    /** Returns whether this node is new and the cluster has not accepted it yet. */
+    default boolean awaitsAdmission() {
+        return false;
+    }
 
     /** Returns the log of a group, or an empty result if this node does not host that group. */
     default Optional<Log> of(int group) {

@@ -39,7 +39,7 @@ final class ReplicaRegistration {
         }
         List<Log.Replica> replicas = log.status().replicas();
         if (replicas.size() < 2) {
-            nextCheckAt = Long.MAX_VALUE;
+            nextCheckAt = now + IDLE_CHECK_INTERVAL_MILLIS;
             return Optional.empty();
         }
         TreeSet<String> holders = new TreeSet<>();

@@ -34,6 +34,9 @@ final class StateResponses {
 
     /** Returns the response to a begin request whose idempotency key already identifies a transaction. */
     LeaderAnswer forDuplicateBegin(TransactionId id, boolean sameDigest) {
+        if (id.group() != reader.state().group()) {
+            return new LeaderAnswer.KeyAtHome(id.group());
+        }
         return sameDigest ? currentView(id) : new LeaderAnswer.KeyTaken(id);
     }
 

@@ -167,6 +167,9 @@ public final class Joining {
      * @throws StartupRefusedException if this does not succeed within the timeout
      */
     public void leave() {
+        if (logs.hosted().isEmpty()) {
+            return;
+        }
         LOG.info("This node has no data and is joining its groups as a new replica. Removing its previous replica"
                 + " first");
         logs.hosted().forEach(log -> changeMembership(log, null));

@@ -1,8 +1,10 @@
 package io.assent.coordinator.membership;
 
+import io.assent.coordinator.catalog.ChangeRequests;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.state.ClusterVersion;
 import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
@@ -16,7 +18,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Handles the requests that raise the cluster version. */
+/** Handles {@code PATCH /v1/cluster}, and the requests with which nodes raise the cluster version. */
 @RestController
 final class VersionController {
 
@@ -26,18 +28,36 @@ final class VersionController {
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     private final VersionGate gate;
+    private final ChangeRequests changes;
 
-    VersionController(VersionGate gate) {
+    VersionController(VersionGate gate, ChangeRequests changes) {
+        this.changes = changes;
         this.gate = gate;
     }
 
     /** A request for a cluster version. */
     record VersionForm(@Nullable Integer version) {}
 
-    /** Starts raising the cluster version at an operator's request. */
+    /** A request for either a cluster version, or the numbers of groups and replicas. */
+    record ClusterForm(
+            @Nullable Integer version,
+            @Nullable Integer groups,
+            @Nullable Integer replicas) {}
+
+    /** Starts changing the cluster at an operator's request. */
     @PatchMapping("/v1/cluster")
-    ResponseEntity<?> raise(@RequestBody(required = false) @Nullable VersionForm body, HttpServletRequest request) {
-        int version = versionOf(body);
+    ResponseEntity<?> change(@RequestBody(required = false) @Nullable ClusterForm body, HttpServletRequest request) {
+        ClusterForm form = body == null ? new ClusterForm(null, null, null) : body;
+        if (form.groups() == null && form.replicas() == null) {
+            return raise(versionOf(new VersionForm(form.version())), request);
+        }
+        if (form.version() != null) {
+            throw RefusedRequestException.ofField("version", "must be set in a request of its own");
+        }
+        return changes.resize(form.groups(), form.replicas(), request);
+    }
+
+    private ResponseEntity<?> raise(int version, HttpServletRequest request) {
         AUDIT.info(
                 "An operator requests a cluster version: version={} caller=\"{}\"",
                 version,
@@ -72,7 +92,8 @@ final class VersionController {
     private static int versionOf(@Nullable VersionForm body) {
         Integer version = body == null ? null : body.version();
         if (version == null || version < 0) {
-            throw RefusedRequestException.ofField("version", "must be a cluster version, for example 1");
+            throw RefusedRequestException.ofField(
+                    "version", "must be a cluster version, for example " + ClusterVersion.LATEST);
         }
         return version;
     }

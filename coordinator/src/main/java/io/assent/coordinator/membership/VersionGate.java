@@ -116,6 +116,9 @@ final class VersionGate {
 
     /** Performs the steps that are due. Must be called periodically, by one thread. */
     void advance() throws IOException {
+        if (logs.awaitsAdmission()) {
+            return;
+        }
         for (Log log : logs.hosted()) {
             persist(log.state().version());
         }
@@ -123,6 +126,10 @@ final class VersionGate {
             raiseIfNew();
         }
         int version = stored.get();
+        if (layout.catalog().isStored()) {
+            // Every node has persisted this version before the first change, or when it joined.
+            confirmed = Math.max(confirmed, ClusterVersion.MEMBERSHIP);
+        }
         // A replica that is still replaying its log may be about to apply the version.
         List<Log> behind = logs.hosted().stream()
                 .filter(log -> log.state().version() < version && log.status().caughtUp())

@@ -24,17 +24,29 @@ final class GracefulProcessEnd implements ProcessEnd {
     public void because(String reason, @Nullable Throwable cause) {
         if (ending.compareAndSet(false, true)) {
             LOG.error("Shutting down after a fatal error: {}", reason, cause);
-            Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> System.exit(EXIT_STATUS));
-            Thread.ofPlatform().daemon().name("assent-halt").start(() -> haltUnlessEnded(exit));
+            exit(EXIT_STATUS);
         }
     }
 
-    private static void haltUnlessEnded(Thread exit) {
+    @Override
+    public void normally(String reason) {
+        if (ending.compareAndSet(false, true)) {
+            LOG.info("Shutting down: {}", reason);
+            exit(0);
+        }
+    }
+
+    private static void exit(int status) {
+        Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> System.exit(status));
+        Thread.ofPlatform().daemon().name("assent-halt").start(() -> haltUnlessEnded(exit, status));
+    }
+
+    private static void haltUnlessEnded(Thread exit, int status) {
         try {
             exit.join(SHUTDOWN_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Runtime.getRuntime().halt(EXIT_STATUS);
+        Runtime.getRuntime().halt(status);
     }
 }

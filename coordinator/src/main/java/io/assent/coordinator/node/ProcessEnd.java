@@ -16,4 +16,9 @@ public interface ProcessEnd {
      * @param cause the underlying exception, or null
      */
     void because(String reason, @Nullable Throwable cause);
+
+    /** Like {@link #because}, for a node that has done its work. The exit status tells a supervisor not to restart it. */
+    default void normally(String reason) {
+        because(reason, null);
+    }
 }

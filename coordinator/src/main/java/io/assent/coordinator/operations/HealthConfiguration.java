@@ -5,8 +5,11 @@ import io.assent.coordinator.leader.Logs;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.health.contributor.CompositeHealthContributor;
 import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthContributor;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -24,7 +27,10 @@ class HealthConfiguration {
     @Bean
     HealthIndicator replay(Logs logs) {
         return () -> {
-            List<Integer> behind = logs.hosted().stream()
+            if (logs.awaitsAdmission()) {
+                return Health.outOfService().withDetail("joining", true).build();
+            }
+            List<Integer> behind = logs.established().stream()
                     .filter(log -> !log.status().caughtUp())
                     .map((Log log) -> log.state().group())
                     .toList();
@@ -36,10 +42,22 @@ class HealthConfiguration {
 
     @Bean
     CompositeHealthContributor groups(Logs logs) {
+        return new CompositeHealthContributor() {
+            @Override
+            public @Nullable HealthContributor getContributor(String name) {
+                return ofHostedGroups(logs).getContributor(name);
+            }
+
+            @Override
+            public Stream<Entry> stream() {
+                return ofHostedGroups(logs).stream();
+            }
+        };
+    }
+
+    private static CompositeHealthContributor ofHostedGroups(Logs logs) {
         SortedMap<String, HealthIndicator> byNumber = new TreeMap<>();
-        for (Log log : logs.hosted()) {
-            byNumber.put("group-" + log.state().group(), () -> of(log));
-        }
+        logs.established().forEach(log -> byNumber.put("group-" + log.state().group(), () -> of(log)));
         return CompositeHealthContributor.fromMap(byNumber);
     }
 

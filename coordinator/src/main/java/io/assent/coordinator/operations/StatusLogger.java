@@ -68,8 +68,11 @@ final class StatusLogger {
     }
 
     void check() {
+        if (logs.awaitsAdmission()) {
+            return;
+        }
         Map<Integer, Log.Status> groups = new TreeMap<>();
-        logs.hosted().forEach(log -> groups.put(log.state().group(), log.status()));
+        logs.established().forEach(log -> groups.put(log.state().group(), log.status()));
         List<Integer> leaderless = select(groups, status -> status.leadership().leader() == null);
         if (ready) {
             checkLeaders(leaderless);

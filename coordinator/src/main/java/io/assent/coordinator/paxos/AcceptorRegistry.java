@@ -2,6 +2,7 @@ package io.assent.coordinator.paxos;
 
 import io.assent.coordinator.leader.LeaderAccess;
 import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.Log;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.TransactionId;
@@ -9,6 +10,7 @@ import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.ForgetFence;
 import io.assent.protocol.state.AcceptorLists;
+import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -102,7 +105,12 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         if (list != null && own(list) != null) {
             return true;
         }
-        if (list != null) {
+        if (!leader.log()
+                .state()
+                .cluster()
+                .admitsAcceptorOn(ClusterNode.nodeOf(leader.log().replica()))) {
+            response.complete(LeaderAnswer.Plain.LEADER_CHANGED); // This replica is leaving, and will hand over.
+        } else if (list != null) {
             // The local storage is not open, or is not the one that the group has recorded.
             response.complete(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
         } else if (waiting.size() >= MAX_WAITING) {
@@ -191,7 +199,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
 
     private boolean coversAllReplicas(AcceptorList list) {
         return replicasOf(list)
-                .equals(leader.log().status().replicas().stream()
+                .equals(leader.log().acceptorReplicas().stream()
                         .flatMap(replica -> Optional.ofNullable(replica.id()).stream())
                         .collect(Collectors.toSet()));
     }
@@ -212,12 +220,22 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                     .ifPresent(discovered -> {
                         LOG.info(
                                 "Transferring leadership so that the next term uses the acceptors {} instead of {}",
-                                discovered,
-                                list);
-                        leader.handOver(any -> true);
+                                replicasOf(discovered),
+                                replicasOf(list));
+                        leader.handOver(successors(list, discovered));
                     }));
         }
         transferToListedAcceptor();
+    }
+
+    /** Prefers a replica in both lists, which can complete the old transactions and begin new ones. */
+    private Predicate<String> successors(AcceptorList old, AcceptorList next) {
+        Set<String> both = replicasOf(old);
+        both.retainAll(replicasOf(next));
+        boolean available = leader.log().status().replicas().stream()
+                .anyMatch(replica ->
+                        replica.role() == Log.Role.FOLLOWER && replica.id() != null && both.contains(replica.id()));
+        return available ? both::contains : any -> true;
     }
 
     /**
@@ -230,10 +248,8 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
         if (list != null) {
             Set<String> listed = replicasOf(list);
             LOG.info(
-                    "Transferring leadership to one of {} if reachable, because only they can run ballots among the"
-                            + " acceptors {}",
-                    listed,
-                    list);
+                    "Transferring leadership to one of {} if reachable, because only they can run ballots for the Paxos Commit transactions of an earlier term",
+                    listed);
             leader.handOver(listed::contains);
         }
     }

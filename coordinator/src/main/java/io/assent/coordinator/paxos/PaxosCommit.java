@@ -36,6 +36,10 @@ public final class PaxosCommit implements CommitProtocol {
 
     private static final int PAGE_SIZE = 1_000;
     private static final long SEARCH_INTERVAL_MILLIS = 10_000;
+
+    /** The interval while a replica change waits for new acceptors and for the floor to pass the old ones (E4). */
+    private static final long CHANGE_INTERVAL_MILLIS = 500;
+
     private static final long SEAL_TIMEOUT_MILLIS = 10_000;
 
     /** A placeholder for the acceptors from before a restore. Their storage is lost and they are never contacted. */
@@ -48,7 +52,7 @@ public final class PaxosCommit implements CommitProtocol {
     private final AcceptorCalls calls;
     private final Settlement settlement;
     private final ForgetFence fence;
-    private long nextSearchAt;
+    private long lastSearchAt;
 
     /** Creates the protocol for a new term and registers it as the only listener for votes. */
     public PaxosCommit(LeaderAccess leader, Acceptors acceptors) {
@@ -64,7 +68,7 @@ public final class PaxosCommit implements CommitProtocol {
                 settlement::isUndecided,
                 this::recoverUnderSeal,
                 SEAL_TIMEOUT_MILLIS);
-        nextSearchAt = leader.now();
+        lastSearchAt = leader.now() - SEARCH_INTERVAL_MILLIS;
         acceptors.listen((acceptorId, votes) -> leader.execute(() -> handleReportedVotes(acceptorId, votes)));
     }
 
@@ -153,8 +157,9 @@ public final class PaxosCommit implements CommitProtocol {
         registry.resumeWaiting();
         AcceptorLists lists = state().acceptors();
         boolean used = !lists.all().isEmpty();
-        if (used && now >= nextSearchAt) {
-            nextSearchAt = now + SEARCH_INTERVAL_MILLIS;
+        long interval = state().areAcceptorsInPlace() ? SEARCH_INTERVAL_MILLIS : CHANGE_INTERVAL_MILLIS;
+        if (used && now >= lastSearchAt + interval) {
+            lastSearchAt = now;
             registry.refresh();
             // The leader must recover transactions of earlier terms that acceptors hold as not yet learned (1.3).
             lists.above(state().floor()).entrySet().stream()
@@ -166,7 +171,7 @@ public final class PaxosCommit implements CommitProtocol {
         }
         fence.work(now);
         settlement.settle(fence.sealed(), leader.table().ids()).ifPresent(leader::append);
-        return Math.min(used ? nextSearchAt : Long.MAX_VALUE, calls.sendDue(now));
+        return Math.min(used ? lastSearchAt + interval : Long.MAX_VALUE, calls.sendDue(now));
     }
 
     private void search(AcceptorList.Entry acceptor, @Nullable TransactionId after) {

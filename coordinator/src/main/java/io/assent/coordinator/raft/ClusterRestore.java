@@ -4,13 +4,17 @@ import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.store.DiskFacts;
 import io.assent.protocol.IncarnationKey;
+import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
+import io.assent.protocol.state.SlotTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -49,10 +53,12 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         checkGroups();
         FileSystemUtils.deleteRecursively(directory);
         int version = ClusterVersion.ORIGINAL;
-        for (Topology.Group group : topology.groups()) {
+        List<SlotTable.Range> slots = new ArrayList<>();
+        // Group 0 comes last, because its catalog needs the slots of all groups.
+        for (Topology.Group group : topology.groups().reversed()) {
             Path target =
                     directory.resolve(GroupLog.idOf(group.number()).getUuid().toString());
-            version = Math.max(version, write(group.number(), target));
+            version = Math.max(version, write(group.number(), target, slots));
         }
         DurableFiles.forceTree(directory);
         return version;
@@ -74,8 +80,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
             throw new StartupRefusedException(
                     "The directory " + backups + " contains the backups " + present + ", but the cluster needs "
                             + required + ".",
-                    "Put the backup of each group in that directory, and keep the original value of"
-                            + " assent.cluster.groups.");
+                    "Put the backup of each group in that directory, and set assent.cluster.groups to the number of groups that the cluster had last.");
         }
         if (topology.hosted().count() != topology.groups().size()) {
             throw new StartupRefusedException(
@@ -86,8 +91,8 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         }
     }
 
-    /** Writes the storage of one group, and returns its cluster version. */
-    private int write(int group, Path directory) throws IOException {
+    /** Writes the storage of one group, adds its slots to the list, and returns its cluster version. */
+    private int write(int group, Path directory, List<SlotTable.Range> slots) throws IOException {
         Path file = backups.resolve(BackupFile.nameOf(group));
         Path scratch = directory.resolve("backup");
         Snapshot backup = unpack(file, scratch.resolve("unpacked"));
@@ -106,7 +111,12 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
                         "Name each backup after its group.");
             }
             version = state.version();
+            boolean changed = state.cluster().catalog() != null;
             state.restoreAs(nextIncarnation(previous));
+            state.slots().forEach(range -> slots.add(new SlotTable.Range(range, group)));
+            if (group == 0) {
+                restoreCatalog(state, slots, changed);
+            }
             GroupStore.Capture capture = store.capture(position);
             store.flush();
             store.write(capture, directory.resolve("sm"));
@@ -123,6 +133,30 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         Files.writeString(current.resolve("raft-meta"), "term=" + position.getTerm() + "\nvotedFor=" + replica + "\n");
         Files.write(current.resolve("raft-meta.conf"), configurationAt(position).toByteArray());
         return version;
+    }
+
+    /** Gives a cluster whose slots may have moved a new catalog, with the configured nodes and the slots of the backups. */
+    private void restoreCatalog(GroupState state, List<SlotTable.Range> slots, boolean changed) {
+        Catalog configured = topology.catalog();
+        if (configured == null) {
+            return;
+        }
+        SlotTable table;
+        try {
+            table = new SlotTable(slots);
+        } catch (IllegalArgumentException e) {
+            throw new StartupRefusedException(
+                    "The backups in " + backups + " do not fit together: " + e.getMessage() + ".",
+                    "Set assent.cluster.groups to the number of groups that the cluster had last, and use backups that"
+                            + " were all taken before or all taken after groups were added.",
+                    e);
+        }
+        if (changed || !table.equals(configured.slots())) {
+            state.restoreCatalog(configured
+                    .ofCluster(RANDOM.nextLong() | 1)
+                    .withSlots(table, null)
+                    .withNextEpoch());
+        }
     }
 
     private static Snapshot unpack(Path file, Path directory) {

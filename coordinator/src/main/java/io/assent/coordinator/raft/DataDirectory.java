@@ -26,7 +26,10 @@ import org.springframework.util.FileSystemUtils;
  */
 final class DataDirectory implements AutoCloseable {
 
-    private final Topology topology;
+    private static final String ORIGINAL_VALUES =
+            "Start the node with the original values of assent.cluster.nodes, groups and replicas. To add nodes or groups, use assent.cluster.join or PATCH /v1/cluster.";
+
+    private volatile Topology topology;
     private final LocalReplica localReplica;
     private final Path root;
     private final Path marker;
@@ -91,16 +94,15 @@ final class DataDirectory implements AutoCloseable {
         return root.resolve("removed");
     }
 
-    /** Records in the marker that this node's groups now have data, unless the marker is already up to date. */
-    void updateMarker() {
+    /** Records in the marker that the hosted groups of a topology now have data. */
+    void updateMarker(Topology current) {
+        topology = current;
         try {
-            NodeMarker stored = NodeMarker.read(marker);
-            NodeMarker content = stored == null
-                    ? newMarker(false, ClusterVersion.ORIGINAL, !localReplica.hasData())
-                    : newMarker(false, stored.version(), stored.newCluster());
-            if (!content.equals(stored)) {
-                content.write(marker);
-            }
+            NodeMarker.update(
+                    marker,
+                    stored -> stored == null
+                            ? newMarker(false, ClusterVersion.ORIGINAL, !localReplica.hasData())
+                            : newMarker(false, stored.version(), stored.newCluster()));
         } catch (IOException e) {
             throw LockedDirectory.unusable(root, e);
         }
@@ -109,7 +111,10 @@ final class DataDirectory implements AutoCloseable {
     private NodeMarker newMarker(boolean entering, int version, boolean newCluster) {
         SortedMap<Integer, Set<String>> groups = new TreeMap<>();
         topology.hosted().forEach(group -> groups.put(group.number(), Set.copyOf(group.nodes())));
-        return new NodeMarker(topology.self(), localReplica.id(), groups, entering, version, newCluster);
+        long epoch = topology.epoch();
+        int required = epoch > 0 ? Math.max(version, ClusterVersion.MEMBERSHIP) : version;
+        return new NodeMarker(
+                topology.self(), localReplica.id(), groups, entering, required, newCluster && epoch == 0, epoch);
     }
 
     private void check() throws IOException {
@@ -120,12 +125,16 @@ final class DataDirectory implements AutoCloseable {
         if (content != null) {
             checkMarker(content, hosted, present);
         }
+        if (topology.epoch() > 0) {
+            checkAgainstCatalog(hosted, present);
+            return;
+        }
         for (int group : present) {
             if (!hosted.contains(group)) {
                 throw new StartupRefusedException(
                         "The data directory " + root + " contains group " + group
                                 + ", which the configuration does not assign to node " + topology.self() + ".",
-                        "Start the node with the original values of assent.cluster.nodes, groups and replicas.");
+                        ORIGINAL_VALUES);
             }
         }
         for (Topology.Group group : topology.hosted().toList()) {
@@ -133,6 +142,25 @@ final class DataDirectory implements AutoCloseable {
                 checkMembers(group, content);
             }
         }
+    }
+
+    /** Requires the data of the established groups, and deletes what an interrupted removal has left behind. */
+    private void checkAgainstCatalog(Set<Integer> hosted, Set<Integer> present) throws IOException {
+        for (Topology.Group group : topology.groups()) {
+            if (!hosted.contains(group.number())) {
+                FileSystemUtils.deleteRecursively(
+                        GroupFiles.in(groupsDirectory(), group).directory());
+            } else if (topology.isEstablished(group) && !present.contains(group.number()) && !localReplica.joins()) {
+                throw missing(Set.of(group.number()), "the catalog");
+            }
+        }
+    }
+
+    private StartupRefusedException missing(Set<Integer> groups, String source) {
+        return new StartupRefusedException(
+                "Node " + topology.self() + " previously had data of groups " + groups + " (according to " + source
+                        + "), but the data is missing from " + groupsDirectory() + ".",
+                "If a volume is not mounted, mount it. If the data is lost: " + StartupRefusedException.JOIN_ANEW);
     }
 
     private void checkMarker(NodeMarker content, Set<Integer> hosted, Set<Integer> present) {
@@ -146,19 +174,25 @@ final class DataDirectory implements AutoCloseable {
         if (localReplica.joins() || localReplica.restores()) {
             return; // This replica id has not voted or acknowledged anything yet.
         }
+        if (content.catalog() > topology.epoch()) {
+            throw new StartupRefusedException(
+                    "The data in " + root + " needs catalog " + content.catalog()
+                            + ", but the file \"catalog\" is missing or older, and no other node has sent it.",
+                    "Start the other nodes, set assent.cluster.join to the URL of one, and restart this node. If there is no other node, restore a backup.");
+        }
         Set<Integer> marked = new TreeSet<>(content.groups().keySet());
+        if (topology.epoch() > 0) {
+            marked.retainAll(hosted);
+        }
         if (!present.containsAll(marked)) {
             marked.removeAll(present);
-            throw new StartupRefusedException(
-                    "Node " + node + " previously had data of groups " + marked + " (according to " + marker
-                            + "), but the data is missing from " + groupsDirectory() + ".",
-                    "If a volume is not mounted, mount it. If the data is lost: " + StartupRefusedException.JOIN_ANEW);
+            throw missing(marked, marker.toString());
         }
-        if (!marked.equals(hosted)) {
+        if (topology.epoch() == 0 && !marked.equals(hosted)) {
             throw new StartupRefusedException(
                     "Node " + node + " was created with groups " + marked + ", but the configuration assigns it groups "
                             + hosted + ".",
-                    "Start the node with the original values of assent.cluster.nodes, groups and replicas.");
+                    ORIGINAL_VALUES);
         }
     }
 
@@ -183,7 +217,7 @@ final class DataDirectory implements AutoCloseable {
             throw new StartupRefusedException(
                     "Group " + group.number() + " was created on the nodes " + stored
                             + ", but the configuration assigns it to " + new TreeSet<>(configured) + ".",
-                    "Start all nodes with the original values of assent.cluster.nodes and replicas. If the cluster"
+                    "Start all nodes with the original values of assent.cluster.nodes and replicas, and start a new node with assent.cluster.join. If the cluster"
                             + " was never used, you can instead start them with empty data directories.");
         }
     }

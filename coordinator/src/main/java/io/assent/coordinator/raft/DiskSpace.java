@@ -30,6 +30,7 @@ final class DiskSpace {
     private final long lowBytes;
     private final long ballastBytes;
     private volatile long reserveBytes;
+    private volatile long roomBytes;
     private volatile boolean low;
     private int recoveredChecks;
 
@@ -53,6 +54,11 @@ final class DiskSpace {
         return reserveBytes;
     }
 
+    /** Returns the free space above the reserve as of the last check, or 0 if the level is not AMPLE. */
+    long roomBytes() {
+        return low ? 0 : roomBytes;
+    }
+
     /** Returns whether the last check found too little space for new transactions. */
     boolean isLow() {
         return low;
@@ -68,6 +74,7 @@ final class DiskSpace {
         long free = freeBytes();
         long reserve = lowBytes + Math.min(storeBytes, MAX_COMPACTION_BYTES);
         reserveBytes = reserve;
+        roomBytes = free - reserve;
         // Leaving LOW requires a lasting 10% margin. Otherwise a temporary file could toggle the level at every check.
         recoveredChecks = low && free >= reserve + reserve / 10 ? recoveredChecks + 1 : 0;
         low = free < reserve || (low && recoveredChecks < RECOVERY_CHECKS);

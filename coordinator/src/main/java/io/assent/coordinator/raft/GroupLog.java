@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.GroupPlacement;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.micrometer.core.instrument.Gauge;
@@ -10,12 +11,14 @@ import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -31,6 +34,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * Implements {@link Log} for one group on top of a Ratis division. Submits batches, reports their results, and tracks
@@ -43,7 +47,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
 
-    private final Topology.Group group;
+    private volatile Topology.Group group;
     private final RaftPeerId self;
     private final RaftGroupId id;
     private final RaftNode node;
@@ -118,6 +122,22 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         return group;
     }
 
+    /** Updates the nodes that host the group. */
+    void place(Topology.Group placed) {
+        group = placed;
+    }
+
+    /** Returns whether Ratis has closed the group, as it does with a replica that is not a member. */
+    boolean isClosed() {
+        RaftServer.Division current = division;
+        return current != null && !current.getInfo().isAlive();
+    }
+
+    @Override
+    public boolean isAlone() {
+        return group.nodes().size() == 1;
+    }
+
     RaftGroupId id() {
         return id;
     }
@@ -183,6 +203,22 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         }
     }
 
+    /** Closes the group in a server that keeps running, and optionally deletes its data. */
+    void remove(RaftServer server, boolean delete) throws IOException {
+        close();
+        var request = GroupManagementRequest.newRemove(ClientId.randomId(), self, 0, id, false, false);
+        Optional<Throwable> failure =
+                RatisCall.failureOf(() -> server.groupManagementAsync(request)).join();
+        if (failure.isPresent()) {
+            throw new IOException("Failed to close group " + group.number(), failure.get());
+        }
+        machine.closeStore();
+        closeFiles();
+        if (delete) {
+            FileSystemUtils.deleteRecursively(files().directory());
+        }
+    }
+
     /** Stops accepting batches, abandons those in flight and reports the loss of leadership. */
     void close() {
         accepting = false;
@@ -245,7 +281,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public CompletionStage<?> handOver(Predicate<String> eligible) {
-        return group.nodes().size() == 1 && eligible.test(replica())
+        return isAlone() && eligible.test(replica())
                 ? membership.stepDown(this)
                 : membership.transferLeadership(this, eligible);
     }
@@ -263,8 +299,11 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public Status status() {
-        return new Status(
-                leadership(), caughtUp, accepting && node.hasDiskRoom(), Replicas.of(group, self.toString(), division));
+        GroupPlacement placement = node.topology().placement(group);
+        List<Replica> replicas = Replicas.of(group, self.toString(), division).stream()
+                .filter(replica -> replica.id() != null || !placement.isChanging(replica.node()))
+                .toList();
+        return new Status(leadership(), caughtUp, accepting && node.hasDiskRoom(), replicas);
     }
 
     private long lag() {
@@ -414,6 +453,6 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public void onClosed() {
-        node.failOnClosedGroup(group.number());
+        node.failOnClosedGroup(group);
     }
 }

@@ -46,6 +46,7 @@ final class GroupStore implements AutoCloseable {
         this.disk = disk;
         this.buffered = new BufferedFacts(disk);
         this.state = decode(encodedState, buffered);
+        disk.forgetImported(state.cluster().homes());
         disk.forget(state.horizon());
     }
 

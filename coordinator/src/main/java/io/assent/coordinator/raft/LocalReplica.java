@@ -45,6 +45,10 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
             if (marker != null && marker.joining()) {
                 return new LocalReplica(marker.replica(), true, false, false);
             }
+            if (marker != null && marker.catalog() > 0 && marker.groups().isEmpty()) {
+                return new LocalReplica(
+                        marker.replica(), false, false, true); // A member that hosts no group has lost nothing.
+            }
             if (topology.joins() && isEmpty(topology)) {
                 return new LocalReplica(ReplicaId.generate(topology.self()), true, false, false);
             }
@@ -84,7 +88,7 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
     }
 
     /** Returns whether a directory contains files other than lock files, which a failed startup may leave behind. */
-    private static boolean hasFiles(Path directory) throws IOException {
+    static boolean hasFiles(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return false;
         }

@@ -6,6 +6,7 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Stores this node's cluster version in its {@link NodeMarker}, which every release reads before any other data. */
@@ -26,7 +27,7 @@ public final class MarkerVersion implements StoredVersion {
     }
 
     /**
-     * Reads the marker. Must follow {@link RaftNode#start}, after which only this instance writes the file.
+     * Reads the marker. Must follow {@link RaftNode#start}, after which only this instance changes the version.
      *
      * @throws StartupRefusedException if the marker cannot be read
      */
@@ -57,9 +58,8 @@ public final class MarkerVersion implements StoredVersion {
             throw new IOException("The node has not opened its data yet");
         }
         if (version > current.version()) {
-            NodeMarker raised = current.withVersion(version);
-            raised.write(file);
-            marker = raised;
+            marker = NodeMarker.update(
+                    file, stored -> Objects.requireNonNullElse(stored, current).withVersion(version));
         }
     }
 }

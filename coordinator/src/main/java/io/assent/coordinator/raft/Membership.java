@@ -1,21 +1,28 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log.Members;
+import io.assent.protocol.cluster.ReplicaChange;
+import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -53,21 +60,24 @@ final class Membership {
 
     private static final String CHANGE_IN_PROGRESS = "a membership change is in progress";
 
-    private final Topology topology;
+    private final Supplier<Topology> topology;
     private final LogProperties properties;
 
     /**
      * Submits requests to Ratis, whose asynchronous methods block until they get the group's lock. Has threads for one
-     * transfer and one membership change per group, plus spares, and rejects further requests.
+     * transfer and one membership change per possible group, plus spares, and rejects further requests.
      */
     private final Executor submitters;
 
-    Membership(Topology topology, LogProperties properties) {
+    /** The groups whose membership request Ratis has not answered. It may still be copying data to a new replica. */
+    private final Set<Integer> changing = ConcurrentHashMap.newKeySet();
+
+    Membership(Supplier<Topology> topology, LogProperties properties) {
         this.topology = topology;
         this.properties = properties;
         this.submitters = new ThreadPoolExecutor(
                 0,
-                2 * topology.groups().size() + SPARE_THREADS,
+                2 * Catalog.MAX_GROUPS + SPARE_THREADS,
                 10,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
@@ -151,6 +161,80 @@ final class Membership {
                 .map(Replicas.Follower::replica);
     }
 
+    private boolean isStable(GroupLog log, RaftServer.Division division, RaftConfiguration configuration) {
+        return !changing.contains(log.group().number())
+                && configuration.equals(division.getRaftConf())
+                && configuration.getPreviousPeers().isEmpty()
+                && isCommitted(division, configuration);
+    }
+
+    /** Implements {@link ReplicaSets#voters}. */
+    Optional<ReplicaChange.Voters> voters(GroupLog log) {
+        RaftServer.Division division = log.division();
+        if (division == null || !log.leadership().ready()) {
+            return Optional.empty();
+        }
+        RaftConfiguration configuration = division.getRaftConf();
+        SortedSet<String> members = replicaIds(configuration.getCurrentPeers());
+        SortedSet<String> behind = new TreeSet<>(members);
+        behind.remove(log.replica());
+        Replicas.followers(division).stream()
+                .filter(follower -> follower.matchIndex() >= configuration.getLogEntryIndex())
+                .forEach(follower -> behind.remove(follower.replica()));
+        return Optional.of(new ReplicaChange.Voters(
+                ReplicaId.nodeOf(log.replica()),
+                members.stream().map(ReplicaId::nodeOf).toList(),
+                isStable(log, division, configuration),
+                behind.stream().map(ReplicaId::nodeOf).toList()));
+    }
+
+    /**
+     * Implements {@link ReplicaSets#needsNewTerm}. Ratis stops sending to a voter for the rest of the term if its sender
+     * was restarted while a new replica caught up.
+     */
+    boolean needsNewTerm(GroupLog log) {
+        RaftServer.Division division = log.division();
+        if (division == null) {
+            return false;
+        }
+        RaftConfiguration configuration = division.getRaftConf();
+        int senders = Replicas.followers(division).size();
+        return senders > 0
+                && senders < configuration.getCurrentPeers().size() - 1
+                && isStable(log, division, configuration);
+    }
+
+    /** Implements {@link ReplicaSets#reconfigure}. */
+    void reconfigure(GroupLog log, ClusterNode node, boolean adds) {
+        RaftServer.Division division = log.division();
+        if (division == null) {
+            return;
+        }
+        RaftConfiguration configuration = division.getRaftConf();
+        List<RaftPeer> members = List.copyOf(configuration.getCurrentPeers());
+        List<RaftPeer> others = members.stream()
+                .filter(peer -> !ReplicaId.nodeOf(peer.getId().toString()).equals(node.id()))
+                .map(this::atCurrentAddress)
+                .toList();
+        if (isStable(log, division, configuration) && adds == (others.size() == members.size())) {
+            List<RaftPeer> added = adds ? topology.get().listedReplicas(node.id()::equals) : List.of();
+            var unused = changeMembers(
+                    division.getRaftServer(),
+                    log,
+                    members,
+                    Stream.concat(others.stream(), added.stream()).toList());
+        }
+    }
+
+    /** Replaces the placeholder address that a node stored while it ran alone. */
+    private RaftPeer atCurrentAddress(RaftPeer member) {
+        String replica = member.getId().toString();
+        return topology.get()
+                .peer(ReplicaId.nodeOf(replica))
+                .map(peer -> peer.replica(replica))
+                .orElse(member);
+    }
+
     /** Implements {@link io.assent.coordinator.leader.Log#settle}. */
     CompletableFuture<Members> reconcile(GroupLog log, String node, @Nullable String replica) {
         RaftServer.Division division = log.division();
@@ -160,7 +244,7 @@ final class Membership {
         RaftServer server = division.getRaftServer();
         RaftConfiguration configuration = division.getRaftConf();
         List<RaftPeer> members = List.copyOf(configuration.getCurrentPeers());
-        if (!configuration.getPreviousPeers().isEmpty() || !isCommitted(division, configuration)) {
+        if (!isStable(log, division, configuration)) {
             return CompletableFuture.completedFuture(toMembers(members, CHANGE_IN_PROGRESS));
         }
         Optional<RaftPeer> existing = members.stream()
@@ -187,7 +271,7 @@ final class Membership {
     private CompletableFuture<Members> addReplica(
             RaftServer server, GroupLog log, List<RaftPeer> members, String node, String replica) {
         Optional<Topology.Peer> peer =
-                topology.peer(node).filter(known -> log.group().nodes().contains(node));
+                topology.get().peer(node).filter(known -> log.group().nodes().contains(node));
         if (peer.isEmpty()) {
             return CompletableFuture.completedFuture(toMembers(members, "the group is not assigned to node " + node));
         }
@@ -218,6 +302,9 @@ final class Membership {
     private CompletableFuture<Members> changeMembers(
             RaftServer server, GroupLog log, List<RaftPeer> from, List<RaftPeer> to) {
         int group = log.group().number();
+        if (!changing.add(group)) {
+            return CompletableFuture.completedFuture(toMembers(from, CHANGE_IN_PROGRESS));
+        }
         LOG.info("Changing membership: group={} from={} to={}", group, replicaIds(from), replicaIds(to));
         var change = SetConfigurationRequest.Arguments.newBuilder()
                 .setServersInCurrentConf(from)
@@ -226,6 +313,7 @@ final class Membership {
                 .build();
         var request = new SetConfigurationRequest(ClientId.randomId(), server.getId(), log.id(), 0, change);
         return RatisCall.failureOf(submitters, () -> server.setConfigurationAsync(request))
+                .whenComplete((failure, unexpected) -> changing.remove(group))
                 .thenApply(failure -> toChangeResult(group, from, to, failure))
                 .completeOnTimeout(toMembers(from, CHANGE_IN_PROGRESS), CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     }

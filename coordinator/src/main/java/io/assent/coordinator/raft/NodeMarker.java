@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *     missing
  * @param version the cluster version that this node has persisted
  * @param newCluster whether the node was created as a member of a new cluster and has persisted no version yet
+ * @param catalog the epoch of the catalog from which the groups were taken, or 0
  */
 record NodeMarker(
         String node,
@@ -35,7 +37,8 @@ record NodeMarker(
         SortedMap<Integer, Set<String>> groups,
         boolean joining,
         int version,
-        boolean newCluster) {
+        boolean newCluster,
+        long catalog) {
 
     /** The first format, written at cluster version 0 if the replica id equals the node id. */
     private static final String FORMAT_WITHOUT_REPLICA = "1";
@@ -86,7 +89,8 @@ record NodeMarker(
                 groups,
                 Boolean.parseBoolean(content.getProperty("entering", "false")),
                 format.equals(FORMAT_WITH_VERSION) ? readVersion(file, content) : ClusterVersion.ORIGINAL,
-                Boolean.parseBoolean(content.getProperty("new-cluster", "false")));
+                Boolean.parseBoolean(content.getProperty("new-cluster", "false")),
+                Long.parseLong(content.getProperty("catalog", "0")));
     }
 
     private static int readVersion(Path file, Properties content) {
@@ -108,7 +112,18 @@ record NodeMarker(
 
     /** Returns this marker with a higher cluster version. */
     NodeMarker withVersion(int raised) {
-        return new NodeMarker(node, replica, groups, joining, raised, false);
+        return new NodeMarker(node, replica, groups, joining, raised, false, catalog);
+    }
+
+    /** Replaces the marker in a file with a function of its content, which is null if there is none. */
+    static synchronized NodeMarker update(Path file, Function<@Nullable NodeMarker, NodeMarker> change)
+            throws IOException {
+        NodeMarker stored = read(file);
+        NodeMarker next = change.apply(stored);
+        if (!next.equals(stored)) {
+            next.write(file);
+        }
+        return next;
     }
 
     /** Writes the marker and syncs it to disk. */
@@ -131,6 +146,9 @@ record NodeMarker(
         groups.forEach((group, nodes) -> lines.add("nodes." + group + "=" + String.join(",", new TreeSet<>(nodes))));
         if (joining) {
             lines.add("entering=true");
+        }
+        if (catalog > 0) {
+            lines.add("catalog=" + catalog);
         }
         if (newCluster) {
             lines.add("new-cluster=true");

@@ -3,41 +3,52 @@ package io.assent.coordinator.raft;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.leader.ReplicaSets;
 import io.assent.coordinator.node.ProcessEnd;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.cluster.ReplicaChange;
+import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
 import io.assent.transport.Tls;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * The Raft engine of this node: one Ratis server with a replica of each hosted group. It must be started after the
  * groups' listeners are set, and closed before the process exits.
  */
-public final class RaftNode implements Logs, Backups, AutoCloseable {
+public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
     private static final long CHECK_INTERVAL_MILLIS = 100;
     private static final long CLEANUP_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final Topology topology;
+    private volatile Topology topology;
     private final LogProperties properties;
     private final ProcessEnd processEnd;
     private final @Nullable Tls tls;
-    private final List<GroupLog> groups;
+    private final SortedMap<Integer, GroupLog> groups = new ConcurrentSkipListMap<>();
+    private final Function<Topology.Group, GroupLog> logFactory;
     private final LocalReplica localReplica;
     private final Membership membership;
     private final DiskSpace space;
@@ -70,17 +81,29 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         this.processEnd = processEnd;
         this.tls = tls;
         this.localReplica = LocalReplica.of(topology, properties.marker());
-        this.membership = new Membership(topology, properties);
+        this.membership = new Membership(this::topology, properties);
         this.space = new DiskSpace(topology.dataDir(), properties.space());
         Gauge.builder("assent.disk.reserve", space, DiskSpace::reserveBytes)
                 .description("Free disk space below which new transactions are rejected")
                 .baseUnit("bytes")
                 .register(meters);
         LogEntry.Origin origin = new LogEntry.Origin(localReplica.id(), new SecureRandom().nextLong());
-        this.groups = topology.hosted()
-                .sorted(Comparator.comparingInt(Topology.Group::number))
-                .map(group -> new GroupLog(group, origin, properties.append(), this, membership, meters))
-                .toList();
+        this.logFactory = group -> new GroupLog(group, origin, properties.append(), this, membership, meters);
+        topology.hosted().forEach(group -> groups.put(group.number(), logFactory.apply(group)));
+    }
+
+    /** Returns whether a data directory contains the log of any group. */
+    public static boolean hasLogs(Path dataDir) throws IOException {
+        return LocalReplica.hasFiles(DataDirectory.groupsDirectoryOf(dataDir));
+    }
+
+    Topology topology() {
+        return topology;
+    }
+
+    /** Returns the id of this node's replicas. */
+    public String replica() {
+        return localReplica.id();
     }
 
     StoreSettings storeSettings() {
@@ -89,7 +112,21 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     @Override
     public List<Log> hosted() {
-        return List.copyOf(groups);
+        return List.copyOf(groups.values());
+    }
+
+    @Override
+    public List<Log> established() {
+        return groups.values().stream()
+                .filter(log -> topology.isEstablished(log.group()))
+                .map(Log.class::cast)
+                .toList();
+    }
+
+    @Override
+    public boolean awaitsAdmission() {
+        Catalog catalog = topology.catalog();
+        return catalog != null && catalog.node(topology.self()).isEmpty();
     }
 
     /**
@@ -112,10 +149,11 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         return localReplica.hasData();
     }
 
-    /** Returns the started groups of which this replica is not a member, according to its local state. */
+    /** Returns the started groups of which this replica should be a member but is not, according to its local state. */
     public List<Log> outside() {
-        return groups.stream()
-                .filter(group -> !group.isMember())
+        return groups.values().stream()
+                .filter(group ->
+                        !group.isMember() && !topology.placement(group.group()).isChanging(topology.self()))
                 .map(Log.class::cast)
                 .toList();
     }
@@ -130,10 +168,8 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         try {
             directory = DataDirectory.open(topology, localReplica, properties.marker());
             checkSpace();
-            RaftServerStarter start =
-                    new RaftServerStarter(topology, localReplica, properties, tls, this::onEngineCrash);
-            server = start.run(directory, groups);
-            directory.updateMarker();
+            server = starter().run(directory, groups);
+            directory.updateMarker(topology);
             schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
             schedule(this::checkNode, properties.space().checkInterval());
             started = true;
@@ -143,6 +179,74 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             }
         }
     }
+
+    private RaftServerStarter starter() {
+        return new RaftServerStarter(topology, localReplica, properties, tls, this::onEngineCrash);
+    }
+
+    // Changes of the hosted groups. One thread at a time may call these methods, after start.
+
+    /** Adopts the peers and groups of a catalog, without opening or closing a replica. */
+    public void follow(Catalog catalog) {
+        topology = topology.following(catalog);
+        groups.values().forEach(log -> log.place(topology.group(log.group().number())));
+        starter().introducePeers(Objects.requireNonNull(server));
+    }
+
+    /** Opens this node's replica of a group, and creates its directory if there is none. */
+    public void open(int group) throws IOException {
+        GroupLog log = logFactory.apply(topology.group(group));
+        groups.put(group, log);
+        starter().openGroup(Objects.requireNonNull(server), log, Objects.requireNonNull(directory), false);
+    }
+
+    /** Returns whether Ratis has closed this node's replica of a group, because it is not among the voters. */
+    public boolean isClosed(int group) {
+        return Optional.ofNullable(groups.get(group)).filter(GroupLog::isClosed).isPresent();
+    }
+
+    /** Closes this node's replica of a group, and deletes its data unless the catalog still places it here. */
+    public void remove(int group) throws IOException {
+        GroupLog log = Objects.requireNonNull(groups.remove(group));
+        log.remove(Objects.requireNonNull(server), !log.group().nodes().contains(topology.self()));
+        FileSystemUtils.deleteRecursively(storeSettings().directory().resolve(Integer.toString(group)));
+    }
+
+    /** Records in the marker that the replicas of the catalog have been opened and the others deleted. */
+    public void updateMarker() {
+        Objects.requireNonNull(directory).updateMarker(topology);
+    }
+
+    @Override
+    public Optional<ReplicaChange.Voters> voters(int group) {
+        return Optional.ofNullable(groups.get(group)).flatMap(membership::voters);
+    }
+
+    @Override
+    public void reconfigure(int group, ClusterNode node, boolean adds) {
+        Optional.ofNullable(groups.get(group)).ifPresent(log -> membership.reconfigure(log, node, adds));
+    }
+
+    @Override
+    public boolean needsNewTerm(int group) {
+        return Optional.ofNullable(groups.get(group))
+                .filter(membership::needsNewTerm)
+                .isPresent();
+    }
+
+    @Override
+    public long storeBytes(int group) {
+        return Optional.ofNullable(groups.get(group))
+                .map(log -> log.machine().storeSize())
+                .orElse(0L);
+    }
+
+    @Override
+    public long roomBytes() {
+        return space.roomBytes();
+    }
+
+    // Periodic checks
 
     private void checkSpace() {
         DiskSpace.Level level;
@@ -178,7 +282,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     private void checkGroups() {
         long timeout = properties.append().timeout().toNanos();
-        groups.forEach(group -> group.runChecks(timeout));
+        groups.values().forEach(group -> group.runChecks(timeout));
     }
 
     private void checkNode() {
@@ -186,14 +290,9 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         if (current != null && current.getLifeCycleState().isClosingOrClosed()) {
             fail("The Raft server closed unexpectedly.", null);
         }
-        for (GroupLog group : groups) {
-            RaftServer.Division division = group.division();
-            if (division != null && !division.getInfo().isAlive()) {
-                failOnClosedGroup(group.group().number());
-            }
-        }
+        groups.values().stream().filter(GroupLog::isClosed).forEach(log -> failOnClosedGroup(log.group()));
         try {
-            handleDiskSpace(space.check(groups.stream()
+            handleDiskSpace(space.check(groups.values().stream()
                     .mapToLong(group -> group.machine().storeSize())
                     .sum()));
         } catch (IOException e) {
@@ -224,7 +323,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         if (low && now - nextCleanupAt >= 0) {
             nextCleanupAt = now + CLEANUP_PAUSE_NANOS;
             // Only a checkpoint frees log segments and expired data, and a log without new transactions triggers none.
-            groups.forEach(group -> group.machine().requestCheckpoint());
+            groups.values().forEach(group -> group.machine().requestCheckpoint());
         }
     }
 
@@ -235,9 +334,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
 
     @Override
     public Backup take(int group, long index) throws IOException {
-        GroupLog hosted = groups.stream()
-                .filter(log -> log.group().number() == group)
-                .findFirst()
+        GroupLog hosted = Optional.ofNullable(groups.get(group))
                 .orElseThrow(() -> new IOException("This node does not host group " + group));
         return hosted.machine().backUp(index);
     }
@@ -252,7 +349,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     }
 
     private CompletableFuture<Void> transferAll() {
-        return CompletableFuture.allOf(groups.stream()
+        return CompletableFuture.allOf(groups.values().stream()
                 .map(group -> membership.transferLeadership(group, any -> true))
                 .toArray(CompletableFuture<?>[]::new));
     }
@@ -275,10 +372,10 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
             return;
         }
         scheduler.shutdownNow();
-        groups.forEach(GroupLog::close);
+        groups.values().forEach(GroupLog::close);
         closeEngine();
-        groups.forEach(group -> group.machine().closeStore());
-        groups.forEach(GroupLog::closeFiles);
+        groups.values().forEach(group -> group.machine().closeStore());
+        groups.values().forEach(GroupLog::closeFiles);
         if (directory != null) {
             directory.close();
         }
@@ -322,12 +419,17 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
     }
 
     /**
-     * Fails the node because Ratis has closed a group. Has no effect while the node is closing, when that is expected.
+     * Fails the node because Ratis has closed a group. Has no effect when that is expected: while the node is closing,
+     * and while a change of the cluster adds or removes the replica.
      */
-    void failOnClosedGroup(int group) {
+    void failOnClosedGroup(Topology.Group group) {
+        if (!topology.placement(group).nodes().contains(topology.self())) {
+            return;
+        }
         fail(
-                "The Raft server closed group " + group + ". This happens when the other nodes have removed replica "
-                        + localReplica.id() + " from the group.",
+                "The Raft server closed group " + group.number()
+                        + ". This happens when the other nodes have removed replica " + localReplica.id()
+                        + " from the group.",
                 null);
     }
 
@@ -344,7 +446,7 @@ public final class RaftNode implements Logs, Backups, AutoCloseable {
         if (space.releaseBallast()) {
             LOG.error("Deleted the ballast file so that the Raft vote can still be persisted");
         }
-        groups.forEach(group -> group.setAccepting(false));
+        groups.values().forEach(group -> group.setAccepting(false));
         processEnd.because(reason, cause);
     }
 }

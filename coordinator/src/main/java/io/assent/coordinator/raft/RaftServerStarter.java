@@ -7,9 +7,9 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -61,7 +61,7 @@ final class RaftServerStarter {
      *
      * @throws StartupRefusedException if the server cannot be started
      */
-    RaftServer run(DataDirectory directory, List<GroupLog> groups) {
+    RaftServer run(DataDirectory directory, Map<Integer, GroupLog> groups) {
         Topology.Peer peer = topology.localPeer();
         checkExposure(peer);
         RaftServer server = null;
@@ -69,8 +69,9 @@ final class RaftServerStarter {
         try {
             server = build(directory, groups);
             start(server, peer);
-            for (GroupLog group : groups) {
-                openGroup(server, group, GroupFiles.in(directory.groupsDirectory(), group.group()));
+            introducePeers(server);
+            for (GroupLog group : groups.values()) {
+                openGroup(server, group, directory, localReplica.joins());
             }
             started = true;
             return server;
@@ -122,9 +123,9 @@ final class RaftServerStarter {
         }
     }
 
-    private RaftServer build(DataDirectory directory, List<GroupLog> groups) throws IOException {
+    private RaftServer build(DataDirectory directory, Map<Integer, GroupLog> groups) throws IOException {
         Files.createDirectories(directory.groupsDirectory());
-        var byId = groups.stream().collect(Collectors.toMap(GroupLog::id, GroupLog::machine));
+
         RaftProperties settings = RatisSettings.of(properties, topology.localPeer());
         LogWatermark.configure(settings);
         // On creation, Ratis opens every group directory that it finds, without a member list. A group that has not yet
@@ -133,8 +134,9 @@ final class RaftServerStarter {
                 settings, directory.groupsDirectory().resolve("none"), directory.removedDirectory());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(localReplica.id()))
-                .setStateMachineRegistry(
-                        id -> Objects.requireNonNull(byId.get(id), "This node does not host group " + id))
+                .setStateMachineRegistry(id -> Objects.requireNonNull(
+                                groups.get(GroupLog.numberOf(id.getUuid())), "This node does not host group " + id)
+                        .machine())
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)
                 .setParameters(parameters())
@@ -169,11 +171,26 @@ final class RaftServerStarter {
         }
     }
 
-    /** Opens a group. Its directory is created if it is missing, and an existing one is never cleared. */
-    private void openGroup(RaftServer server, GroupLog log, GroupFiles files) throws IOException {
+    /**
+     * Gives Ratis the addresses in the catalog. Ratis keeps the first address that it sees for a replica, and old log
+     * entries name a placeholder for a node that started alone.
+     */
+    void introducePeers(RaftServer server) {
+        if (topology.epoch() > 0) {
+            server.getServerRpc().addRaftPeers(topology.listedReplicas(node -> !node.equals(topology.self())));
+        }
+    }
+
+    /**
+     * Opens a group. Its directory is created if it is missing, and an existing one is never cleared.
+     *
+     * @param replaces whether the replica replaces a lost one of this node, and so is never an initial member
+     */
+    void openGroup(RaftServer server, GroupLog log, DataDirectory directory, boolean replaces) throws IOException {
+        GroupFiles files = GroupFiles.in(directory.groupsDirectory(), log.group());
         files.checkVote(0); // Ratis parses this file before the other checks can run.
         log.useFiles(files);
-        RaftGroup group = RaftGroup.valueOf(log.id(), initialMembers(log.group()));
+        RaftGroup group = RaftGroup.valueOf(log.id(), replaces ? List.of() : initialMembers(log.group()));
         var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
         Optional<Throwable> failure =
                 RatisCall.failureOf(() -> server.groupManagementAsync(request)).join();
@@ -184,11 +201,14 @@ final class RaftServerStarter {
     }
 
     /**
-     * Returns the initial members if this replica is one of them. A replacement learns the members when it is admitted.
+     * Returns the initial members if this replica is one of them. Any other replica learns the members when it is admitted.
      */
     private List<RaftPeer> initialMembers(Topology.Group group) {
-        if (group.nodes().size() == 1 && !localReplica.joins()) {
+        if (group.nodes().size() == 1) {
             return List.of(topology.localPeer().replica(localReplica.id())); // Also if it was restored from a backup.
+        }
+        if (topology.epoch() > 0) {
+            return topology.placement(group).founding() ? topology.listedReplicas(group.nodes()::contains) : List.of();
         }
         return localReplica.id().equals(topology.self())
                 ? topology.peers().stream()

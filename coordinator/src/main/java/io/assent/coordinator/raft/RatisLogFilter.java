@@ -34,7 +34,9 @@ final class RatisLogFilter extends TurboFilter {
             "Failed to resetClient",
             "Timed out gracefully shutting down connection",
             // The leader then finds the follower's last entry, or learns of the next term.
-            "received (INCONSISTENCY|NOT_LEADER) reply"));
+            "received (INCONSISTENCY|NOT_LEADER) reply",
+            // A request of the previous leader has arrived after a leadership transfer.
+            "as leader for APPEND_ENTRIES since peerTerm"));
 
     /** The exceptions that show only that one end of a connection is not running, or has not opened a group yet. */
     private static final Pattern NOT_RUNNING = Pattern.compile(

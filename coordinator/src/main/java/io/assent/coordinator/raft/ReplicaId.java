@@ -1,5 +1,6 @@
 package io.assent.coordinator.raft;
 
+import io.assent.protocol.state.ClusterNode;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
@@ -12,8 +13,7 @@ import java.util.HexFormat;
  */
 final class ReplicaId {
 
-    /** The separator before the suffix. It cannot occur in a node id. */
-    private static final char SEPARATOR = '~';
+    private static final char SEPARATOR = ClusterNode.REPLICA_SEPARATOR;
 
     private static final int RANDOM_BYTES = 5;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -29,8 +29,7 @@ final class ReplicaId {
 
     /** Returns the id of the node that hosts a replica. */
     static String nodeOf(String replica) {
-        int separator = replica.indexOf(SEPARATOR);
-        return separator < 0 ? replica : replica.substring(0, separator);
+        return ClusterNode.nodeOf(replica);
     }
 
     /** Returns whether an id has the form that {@link #generate} generates for the given node. */

@@ -100,6 +100,7 @@ final class BatchResponse {
                 part,
                 () -> call.responder()
                         .respond(Optional.ofNullable(value), group)
+                        .filter(response -> !LeaderRouting.isRedirect(response))
                         .ifPresentOrElse(response -> respond(part, response), () -> route(part, call)))));
     }
 

@@ -3,6 +3,7 @@ package io.assent.coordinator.rest;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.security.Caller;
@@ -16,6 +17,7 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -33,13 +35,19 @@ final class BeginController {
 
     private static final Pattern KEY = Pattern.compile("[!-~]{1,128}");
 
+    private final ClusterLayout layout;
     private final LeaderRouting routing;
     private final LimitProperties limits;
     private final TransactionResponses responses;
     private final Admission admission;
 
     BeginController(
-            LeaderRouting routing, LimitProperties limits, TransactionResponses responses, Admission admission) {
+            ClusterLayout layout,
+            LeaderRouting routing,
+            LimitProperties limits,
+            TransactionResponses responses,
+            Admission admission) {
+        this.layout = layout;
         this.routing = routing;
         this.limits = limits;
         this.responses = responses;
@@ -49,8 +57,12 @@ final class BeginController {
     @PostMapping("/v1/transactions")
     ResponseEntity<?> begin(@RequestBody(required = false) @Nullable BeginRequest body, HttpServletRequest request) {
         List<String> keys = Collections.list(request.getHeaders(Headers.IDEMPOTENCY_KEY));
-        return call(body, keys, Caller.of(request), request.getRequestURI())
-                .await(routing, IncomingRequest.of(request));
+        LeaderCall call = call(body, keys, Caller.of(request), request.getRequestURI());
+        IncomingRequest incoming = IncomingRequest.of(request);
+        return layout.group(incoming.forwarded() && !keys.isEmpty() ? request.getHeader(Headers.GROUP) : null)
+                .map(named -> call.inGroup(named.id()))
+                .orElse(call)
+                .await(routing, incoming);
     }
 
     /** Validates and admits a begin request. {@code keys} are the values of its {@code Idempotency-Key} header. */
@@ -58,11 +70,15 @@ final class BeginController {
         Group.Begin begin = read(body == null ? new BeginRequest(null, null, null, null, null) : body, keys, caller);
         admission.admit();
         return LeaderCall.of(
-                routing.homeOf(begin.key()),
-                limits.waitDefault(),
-                group -> group.begin(begin),
-                (result, group) ->
-                        responses.fromResult(result, null, group, path, shown -> toResponse(shown, group, path)));
+                routing.homeOf(begin.key()), limits.waitDefault(), group -> group.begin(begin), (result, group) -> {
+                    String key = begin.key();
+                    int next = key != null && result == LeaderAnswer.Plain.SLOT_ELSEWHERE
+                            ? layout.groupAfter(group.number(), key)
+                            : group.number();
+                    return next != group.number()
+                            ? Optional.of(responses.redirect(next, path))
+                            : responses.fromResult(result, null, group, path, shown -> toResponse(shown, group, path));
+                });
     }
 
     private ResponseEntity<?> toResponse(LeaderAnswer.Shown shown, Group group, String path) {

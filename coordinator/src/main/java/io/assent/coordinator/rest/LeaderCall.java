@@ -53,6 +53,11 @@ record LeaderCall(
         return new LeaderCall(groupNumber, Duration.ZERO, () -> timeout, submission, responder, Optional::empty);
     }
 
+    /** Returns this call for another group. */
+    LeaderCall inGroup(int number) {
+        return new LeaderCall(number, maxWait, timeLeft, submission, responder, withoutLeader);
+    }
+
     /**
      * Routes this call to the local or remote leader and waits for the response.
      *

@@ -128,7 +128,7 @@ final class LookupController {
 
     private Status provenLocally(TransactionId id, String branch) {
         if (!ids.isOfThisCluster(id)) {
-            return Status.EXPIRED;
+            return ids.knowsAllGroups() ? Status.EXPIRED : Status.PENDING;
         }
         Optional<Group> group = groups.founded(id.group());
         if (group.isEmpty()) {

@@ -40,6 +40,11 @@ public final class TransactionIds {
         if (isForged(id)) {
             throw RefusedRequestException.ofId("The transaction ID was not issued by this cluster");
         }
+        if (!isOfThisCluster(id) && !knowsAllGroups()) {
+            throw RefusedRequestException.of(
+                    ProblemType.NOT_READY,
+                    "This node has not joined the cluster yet, and does not know the transaction's group. Retry the same request on another node.");
+        }
         if (!isOfThisCluster(id)) {
             String detail = "The transaction ID refers to a group that does not exist in this cluster, so its"
                     + " outcome is unknown. Do not assume an outcome. Contact an operator.";
@@ -47,6 +52,11 @@ public final class TransactionIds {
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }
         return id;
+    }
+
+    /** Returns whether a group that this node does not know is certain not to exist (E2). */
+    boolean knowsAllGroups() {
+        return layout.listsSelf();
     }
 
     /** Returns whether this cluster has the ID's home group. */

@@ -26,6 +26,10 @@ final class TransactionResponses {
             ProblemType.IDEMPOTENCY_CONFLICT,
             "The Idempotency-Key was already used to begin a transaction with a different request body."
                     + " Use a new key for each new transaction.");
+    private static final Problem KEY_MOVING = Problem.of(
+            ProblemType.NOT_READY,
+            "The hash slot of this Idempotency-Key is moving to another group, and the request had no effect. Retry"
+                    + " the same request after the Retry-After delay.");
     private static final Problem ALREADY_COMMITTED = Problem.of(
             ProblemType.ALREADY_COMMITTED,
             "The transaction has already committed and cannot be aborted. To undo its effects, run a"
@@ -84,9 +88,17 @@ final class TransactionResponses {
             case LeaderAnswer.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
             case LeaderAnswer.Refused(var refusal, var transaction) ->
                 Optional.of(problem(problemOf(refusal, transaction).about(transaction.id()), group, path));
+            case LeaderAnswer.KeyAtHome home -> Optional.of(redirect(home.group(), path));
             case LeaderAnswer.Shortage shortage -> Optional.of(problem(problemOf(shortage), group, path));
             case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
         };
+    }
+
+    /** Creates the response that sends a begin request to another group. A client sees it only if that takes too long. */
+    ResponseEntity<?> redirect(int group, String path) {
+        HttpHeaders headers = new HttpHeaders();
+        headers.set(Headers.GROUP, Integer.toString(group));
+        return ProblemResponses.create(KEY_MOVING, headers, path);
     }
 
     /** Converts a result that contains no transaction. Returns empty if the leader changed. */

@@ -2,7 +2,7 @@ package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.SlotsView;
-import io.assent.protocol.state.SlotRange;
+import io.assent.protocol.state.Catalog;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
@@ -13,9 +13,6 @@ import org.springframework.web.bind.annotation.RestController;
 /** Handles {@code GET /v1/cluster} and {@code GET /v1/cluster/slots}. */
 @RestController
 final class ClusterController {
-
-    /** The version of the slot assignment. It is constant because the number of groups cannot change. */
-    private static final long SLOTS_VERSION = 1;
 
     private static final Duration NODE_TIMEOUT = Duration.ofSeconds(1);
 
@@ -58,13 +55,12 @@ final class ClusterController {
 
     @GetMapping("/v1/cluster/slots")
     SlotsView slots() {
+        Catalog catalog = layout.catalog();
         return new SlotsView(
-                SLOTS_VERSION,
-                layout.groups().stream().map(group -> range(group.id())).toList());
-    }
-
-    private SlotsView.Range range(int group) {
-        SlotRange slots = layout.slotsOf(group);
-        return new SlotsView.Range(slots.from(), slots.to(), group);
+                catalog.epoch() + 1,
+                catalog.slots().ranges().stream()
+                        .map(range -> new SlotsView.Range(
+                                range.slots().from(), range.slots().to(), range.group()))
+                        .toList());
     }
 }

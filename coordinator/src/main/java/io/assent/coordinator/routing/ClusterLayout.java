@@ -1,31 +1,30 @@
 package io.assent.coordinator.routing;
 
-import io.assent.protocol.api.Sha256;
+import io.assent.protocol.cluster.Placement;
+import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.SlotRange;
-import java.nio.ByteBuffer;
+import java.net.URI;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.stereotype.Component;
 
 /**
- * The assignment of groups to nodes. Every node computes the same layout from the same configuration. Immutable.
- *
- * <p>Replicas are placed by rendezvous hashing (Thaler and Ravishankar 1998), so adding or removing a node moves few of
- * them.
+ * This node's view of the cluster's nodes, groups and slots. It starts as the configuration describes it, and follows
+ * the {@link Catalog} once the cluster has been changed. Any thread may read it.
  */
 @Component
 public final class ClusterLayout {
 
-    private final Node self;
-    private final List<Node> nodes;
-    private final List<Group> groups;
+    private final ClusterNode configuredSelf;
     private final @Nullable String joinedThrough;
+    private volatile View view;
 
     /**
      * A node of the cluster.
@@ -41,66 +40,104 @@ public final class ClusterLayout {
      * A replication group and its placement.
      *
      * @param id the group number
-     * @param replicas the nodes that host a replica
+     * @param replicas the nodes that host a replica, including one that is being added or removed
      */
     public record Group(int id, List<Node> replicas) {
+
         public Group {
             replicas = List.copyOf(replicas);
         }
     }
 
+    /** A catalog and what is derived from it. The nodes include this one, even if the catalog does not. */
+    private record View(Catalog catalog, Node self, Map<String, Node> byId, List<Node> nodes, List<Group> groups) {}
+
     /**
      * Computes the layout from the configuration.
      *
-     * @throws InvalidConfigurationPropertyValueException if this node is not among the configured nodes, or
-     *     {@code assent.cluster.join} is not the URL of another configured node
+     * @throws InvalidConfigurationPropertyValueException if this node is not among the configured nodes, or cannot join
+     *     through {@code assent.cluster.join}
      */
     public ClusterLayout(NodeProperties node, ClusterProperties cluster) {
-        nodes = cluster.nodes().isEmpty()
-                ? List.of(new Node(node.id(), null, null))
-                : cluster.nodes().stream()
-                        .map(n -> new Node(String.valueOf(n.id()), ClusterProperties.baseUrl(n.url()), n.raft()))
-                        .sorted(Comparator.comparing(Node::id))
-                        .toList();
-        self = nodes.stream()
-                .filter(n -> n.id().equals(node.id()))
-                .findFirst()
-                .orElseThrow(() -> new InvalidConfigurationPropertyValueException(
-                        "assent.node.id",
-                        node.id(),
-                        "No entry of assent.cluster.nodes has this ID. Use the ID of a listed"
-                                + " node, or add this node to the list."));
-        groups = IntStream.range(0, cluster.groups())
-                .mapToObj(group -> place(group, cluster.replicas()))
-                .toList();
+        configuredSelf = selfOf(node, cluster);
         joinedThrough = cluster.join() == null ? null : ClusterProperties.baseUrl(cluster.join());
-        if (joinedThrough != null
-                && nodes.stream().noneMatch(n -> joinedThrough.equals(n.url()) && !n.id().equals(node.id()))) {
+        if (joinedThrough != null && (configuredSelf.url() == null || joinedThrough.equals(configuredSelf.url()))) {
             throw new InvalidConfigurationPropertyValueException(
                     "assent.cluster.join",
                     joinedThrough,
-                    "The value must be the URL of another node in assent.cluster.nodes. This node joins"
-                            + " the cluster through that node.");
+                    "The value must be the URL of another node, and this node needs addresses of its own. Set"
+                            + " assent.node.url and assent.node.raft, or list this node in assent.cluster.nodes.");
         }
+        List<ClusterNode> nodes = cluster.nodes().isEmpty()
+                ? List.of(configuredSelf)
+                : cluster.nodes().stream()
+                        .map(listed -> member(String.valueOf(listed.id()), listed.url(), listed.raft(), null))
+                        .toList();
+        view = viewOf(Placement.initial(nodes, cluster.groups(), cluster.replicas()));
     }
 
-    private Group place(int group, int replicas) {
-        return new Group(
-                group,
-                nodes.stream()
-                        .sorted(Comparator.comparingLong((Node node) -> weight(group, node))
-                                .thenComparing(Node::id))
-                        .limit(replicas)
-                        .toList());
+    private static ClusterNode selfOf(NodeProperties node, ClusterProperties cluster) {
+        ClusterProperties.Node listed = cluster.nodes().stream()
+                .filter(candidate -> node.id().equals(candidate.id()))
+                .findFirst()
+                .orElse(null);
+        if (listed == null && !cluster.nodes().isEmpty() && (cluster.join() == null || node.url() == null)) {
+            throw new InvalidConfigurationPropertyValueException(
+                    "assent.node.id",
+                    node.id(),
+                    "No entry of assent.cluster.nodes has this ID. Use the ID of a listed node, or add this node to"
+                            + " the list. To add a node to a running cluster, set assent.cluster.join, assent.node.url"
+                            + " and assent.node.raft instead.");
+        }
+        return listed == null || node.url() != null
+                ? member(node.id(), node.url(), node.raft(), node.zone())
+                : member(node.id(), listed.url(), listed.raft(), node.zone());
     }
 
-    private static long weight(int group, Node node) {
-        return ByteBuffer.wrap(Sha256.of(group + "/" + node.id())).getLong();
+    private static ClusterNode member(String id, @Nullable URI url, @Nullable String raft, @Nullable String zone) {
+        return new ClusterNode(
+                id, id, url == null ? null : ClusterProperties.baseUrl(url), raft, zone, ClusterNode.State.ACTIVE);
+    }
+
+    private View viewOf(Catalog catalog) {
+        Map<String, Node> byId = new TreeMap<>();
+        catalog.nodes().forEach(node -> byId.put(node.id(), new Node(node.id(), node.url(), node.raft())));
+        Node self = new Node(configuredSelf.id(), configuredSelf.url(), configuredSelf.raft());
+        byId.put(self.id(), self);
+        List<Group> groups = IntStream.range(0, catalog.groups().size())
+                .mapToObj(group -> new Group(
+                        group,
+                        catalog.groups().get(group).hosts().stream()
+                                .map(byId::get)
+                                .toList()))
+                .toList();
+        return new View(catalog, self, byId, List.copyOf(byId.values()), groups);
+    }
+
+    /** Replaces the layout. */
+    public void adopt(Catalog catalog) {
+        view = viewOf(catalog);
+    }
+
+    /** Returns the catalog, whose epoch is 0 unless the cluster has been changed. */
+    public Catalog catalog() {
+        return view.catalog();
+    }
+
+    /** Returns this node as it is configured, with the given replica id. */
+    public ClusterNode selfAs(String replica) {
+        ClusterNode self = configuredSelf;
+        return new ClusterNode(self.id(), replica, self.url(), self.raft(), self.zone(), self.state());
     }
 
     /** Returns this node. */
     public Node self() {
-        return self;
+        return view.self();
+    }
+
+    /** Returns whether the catalog lists this node. Only then is it certain to know every group that is in use (E2). */
+    public boolean listsSelf() {
+        return catalog().node(configuredSelf.id()).isPresent();
     }
 
     /** Returns the base URL of the node through which this node joins if it has no data, or {@code null} if not set. */
@@ -110,31 +147,48 @@ public final class ClusterLayout {
 
     /** Returns all nodes, sorted by ID. */
     public List<Node> nodes() {
-        return nodes;
+        return view.nodes();
     }
 
     /** Returns all groups, sorted by number. */
     public List<Group> groups() {
-        return groups;
+        return view.groups();
     }
 
-    /**
-     * Returns the hash slots that a group owns. Slots are divided evenly, and a group begins the transactions whose
-     * idempotency keys hash to its slots.
-     */
-    public SlotRange slotsOf(int group) {
-        int end = (group + 1) * SlotRange.SLOTS / groups.size();
-        return new SlotRange(group * SlotRange.SLOTS / groups.size(), end - 1);
+    /** Returns whether a group may begin transactions, which it may not until every node knows it (E2). */
+    public boolean isInUse(int group) {
+        return !catalog().groups().get(group).founding();
+    }
+
+    /** Returns whether this node's replica of a group is being added or removed, so that it may not know the leader. */
+    public boolean isChangingHere(int group) {
+        return catalog().groups().get(group).isChanging(configuredSelf.id());
     }
 
     /** Returns the group that begins the transaction with the given idempotency key (rule D2). */
     public int groupOf(String key) {
-        return ((SlotRange.slotOf(key) + 1) * groups.size() - 1) / SlotRange.SLOTS;
+        return catalog().slots().ownerOf(SlotRange.slotOf(key));
+    }
+
+    /** Returns the group to try after one that does not own the slot of a key. It may be the same group. */
+    public int groupAfter(int refusing, String key) {
+        Catalog catalog = catalog();
+        int slot = SlotRange.slotOf(key);
+        Catalog.SlotMove move = catalog.move();
+        return move != null && move.source() == refusing && move.slots().contains(slot)
+                ? move.target()
+                : catalog.slots().ownerOf(slot);
     }
 
     /** Returns the group with the given number, or empty if there is none. */
     public Optional<Group> group(int id) {
+        List<Group> groups = groups();
         return id >= 0 && id < groups.size() ? Optional.of(groups.get(id)) : Optional.empty();
+    }
+
+    /** Returns the group whose number is given as text, or empty if there is none. */
+    public Optional<Group> group(@Nullable String number) {
+        return number != null && number.matches("[0-9]{1,5}") ? group(Integer.parseInt(number)) : Optional.empty();
     }
 
     /**
@@ -143,27 +197,25 @@ public final class ClusterLayout {
      * @throws RefusedRequestException if the cluster has no such group
      */
     public Group namedGroup(String number) {
-        return Optional.of(number)
-                .filter(text -> text.matches("[0-9]{1,5}"))
-                .flatMap(text -> group(Integer.parseInt(text)))
+        return group(number)
                 .orElseThrow(() -> RefusedRequestException.ofField("group", "must be the number of an existing group"));
     }
 
     /** Returns the node with the given ID, or empty if there is none. */
     public Optional<Node> node(@Nullable String id) {
-        return nodes.stream().filter(node -> Objects.equals(node.id(), id)).findFirst();
+        return id == null ? Optional.empty() : Optional.ofNullable(view.byId().get(id));
     }
 
     /** Returns the base URLs of the given nodes, excluding this node. */
     public List<String> others(Collection<Node> among) {
         return among.stream()
-                .filter(node -> !node.equals(self))
+                .filter(node -> !node.id().equals(configuredSelf.id()))
                 .flatMap(node -> Optional.ofNullable(node.url()).stream())
                 .toList();
     }
 
     /** Returns whether this is the only node of the cluster. */
     public boolean isAlone() {
-        return nodes.size() == 1;
+        return nodes().size() == 1;
     }
 }

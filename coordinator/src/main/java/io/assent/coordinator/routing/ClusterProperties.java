@@ -3,6 +3,7 @@ package io.assent.coordinator.routing;
 import static org.springframework.util.Assert.isTrue;
 
 import io.assent.protocol.api.HostNames;
+import io.assent.protocol.state.Catalog;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,17 +17,19 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Properties of the cluster that this node belongs to. The topology must be the same on every node.
+ * Properties of the cluster that this node belongs to. The nodes, groups and replicas describe the cluster as it is
+ * created, and must be the same on all of its first nodes. Once the cluster has been changed through its REST API, its
+ * stored layout overrides them.
  *
  * @param nodes All nodes of the cluster, including this one. Each entry has an id, a url (base URL of its REST API) and
  *     a raft address (host:port). If empty, this node runs as a single-node cluster.
- * @param join Base URL of another node, through which a node that has lost its data rejoins as a new replica. Ignored
- *     if this node has data.
+ * @param join Base URL of a running node, through which a new node joins the cluster, or a node that has lost its data
+ *     rejoins as a new replica. Ignored if this node has data.
  * @param restore Directory that contains a backup of each group, for restoring a cluster that has lost all its data.
  *     Set it on one node, and start the other nodes with assent.cluster.join. The node recreates the groups once a
  *     majority of the nodes has granted the restore. Ignored if this node has data. Remove the property once the node
  *     is running.
- * @param groups Number of Raft groups, from 1 to 1,024. Cannot be changed after the first start.
+ * @param groups Number of Raft groups, from 1 to 1,024. To add groups later, use PATCH /v1/cluster.
  * @param replicas Number of nodes that host a replica of each group. If the cluster has fewer nodes, every node hosts
  *     one.
  * @param hold Maximum time that a request waits for a leader before it is rejected with status 503.
@@ -55,7 +58,11 @@ public record ClusterProperties(
         @DefaultValue("2048") int maxForwarded,
         @Nullable String sslBundle) {
 
-    private static final int MAX_GROUPS = 1_024;
+    private static final int MAX_GROUPS = Catalog.MAX_GROUPS;
+
+    /** The longest URL or Raft address. */
+    private static final int MAX_ADDRESS_LENGTH = 255;
+
     private static final Pattern RAFT_ADDRESS = Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9._-]+):[0-9]{1,5}");
 
     /**
@@ -82,8 +89,8 @@ public record ClusterProperties(
         checkNodes(nodes);
         requireHost(String.valueOf(join), "assent.cluster.join");
         isTrue(
-                join == null || isBaseUrl(join) && nodes.size() > 1,
-                "assent.cluster.join must be the base URL of another node in assent.cluster.nodes");
+                join == null || isBaseUrl(join),
+                "assent.cluster.join must be the base URL of another node, such as http://127.0.0.1:8081");
         isTrue(
                 join == null || restore == null,
                 "assent.cluster.join and assent.cluster.restore are mutually exclusive. Set restore on"
@@ -99,17 +106,30 @@ public record ClusterProperties(
             isTrue(
                     id != null && NodeProperties.ID.matcher(id).matches(),
                     name + ".id must be 1 to 64 letters, digits, dots, dashes or underscores");
-            requireHost(String.valueOf(node.url()), name + ".url");
-            isTrue(isBaseUrl(node.url()), name + ".url must be a base URL such as http://127.0.0.1:8081");
             String raft = node.raft();
-            requireHost(String.valueOf(raft), name + ".raft");
-            isTrue(
-                    raft != null && RAFT_ADDRESS.matcher(raft).matches(),
-                    name + ".raft must have the form host:port, for example 127.0.0.1:9081");
+            checkAddresses(name, node.url(), raft);
             isTrue(seen.add("id " + id), name + ".id duplicates the ID of an earlier node");
             isTrue(seen.add("url " + baseUrl(node.url())), name + ".url duplicates the URL of an earlier node");
             isTrue(seen.add("raft " + raft), name + ".raft duplicates the address of an earlier node");
         }
+    }
+
+    /**
+     * Checks the URL and the Raft address of a node.
+     *
+     * @param name the prefix of both properties
+     * @throws IllegalArgumentException if one is missing or invalid
+     */
+    static void checkAddresses(String name, @Nullable URI url, @Nullable String raft) {
+        requireHost(String.valueOf(url), name + ".url");
+        isTrue(isBaseUrl(url), name + ".url must be a base URL such as http://127.0.0.1:8081");
+        requireHost(String.valueOf(raft), name + ".raft");
+        isTrue(
+                raft != null && RAFT_ADDRESS.matcher(raft).matches(),
+                name + ".raft must have the form host:port, for example 127.0.0.1:9081");
+        isTrue(
+                Math.max(String.valueOf(url).length(), String.valueOf(raft).length()) <= MAX_ADDRESS_LENGTH,
+                name + ".url and " + name + ".raft must have at most " + MAX_ADDRESS_LENGTH + " characters");
     }
 
     private static void requireHost(String address, String name) {

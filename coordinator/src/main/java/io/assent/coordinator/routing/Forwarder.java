@@ -38,6 +38,7 @@ public final class Forwarder implements DisposableBean {
             HttpHeaders.LOCATION,
             HttpHeaders.RETRY_AFTER,
             Headers.LEADER,
+            Headers.GROUP,
             Headers.CONSISTENCY,
             Headers.TERM,
             Headers.INDEX,

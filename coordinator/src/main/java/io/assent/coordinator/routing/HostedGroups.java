@@ -10,18 +10,27 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The groups of which this node hosts a replica. Immutable. */
+/** The groups of which this node hosts a replica. Any thread may read them. */
 public final class HostedGroups {
 
-    private final SortedMap<Integer, Group> byNumber = new TreeMap<>();
+    private final SortedMap<Integer, Group> byNumber = new ConcurrentSkipListMap<>();
 
     /** Creates an instance for the given groups, whose numbers must be distinct. */
     public HostedGroups(List<? extends Group> groups) {
-        groups.forEach(group -> byNumber.put(group.number(), group));
+        groups.forEach(this::add);
+    }
+
+    public void add(Group group) {
+        byNumber.put(group.number(), group);
+    }
+
+    /** Removes a group and returns it, or returns empty if this node hosts no replica of it. */
+    public Optional<Group> remove(int number) {
+        return Optional.ofNullable(byNumber.remove(number));
     }
 
     /** Returns the groups, sorted by number. */

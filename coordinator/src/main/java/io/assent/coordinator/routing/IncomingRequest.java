@@ -56,6 +56,13 @@ public record IncomingRequest(
         return new IncomingRequest(method, target, own, content, forwarded);
     }
 
+    /** Returns a copy that names the group which must handle it. */
+    IncomingRequest toGroup(int group) {
+        SortedMap<String, String> own = new TreeMap<>(headers);
+        own.put(Headers.GROUP, Integer.toString(group));
+        return new IncomingRequest(method, target, own, content, forwarded);
+    }
+
     /**
      * Creates the request for one item of this batch request, with the same caller.
      *

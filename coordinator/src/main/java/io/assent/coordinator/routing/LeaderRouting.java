@@ -29,6 +29,9 @@ public final class LeaderRouting {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRouting.class);
 
+    /** How many redirects are followed without a pause: to the target of a slot move, and on to a key's home group. */
+    private static final int MAX_REDIRECTS = 2;
+
     private final ClusterLayout layout;
     private final HostedGroups groups;
     private final Forwarder forwarder;
@@ -91,6 +94,11 @@ public final class LeaderRouting {
         }
     }
 
+    /** Returns whether a response names another group that must handle the request. */
+    public static boolean isRedirect(ResponseEntity<?> response) {
+        return response.getHeaders().containsHeader(Headers.GROUP);
+    }
+
     /** Returns the group if this node leads it and is ready to serve requests. */
     public Optional<Group> ledHere(int group) {
         return groups.group(group).filter(Group::isLedHere);
@@ -112,12 +120,12 @@ public final class LeaderRouting {
 
     /** The routing state of one request across its retries. */
     private final class Attempt {
-        private final int group;
-        private final IncomingRequest request;
+        private int group;
+        private IncomingRequest request;
         private final Duration maxWait;
         private final Here here;
         private int nextReplica;
-        private @Nullable ResponseEntity<byte[]> lastUnavailable;
+        private @Nullable ResponseEntity<?> lastUnavailable;
 
         Attempt(int group, IncomingRequest request, Duration maxWait, Here here) {
             this.group = group;
@@ -138,12 +146,28 @@ public final class LeaderRouting {
             return leadership.leader() != null && !layout.self().id().equals(leadership.leader());
         }
 
+        /** Tries the group, and follows redirects to other groups unless the request's sender does that. */
         Optional<ResponseEntity<?>> run() {
+            for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+                Optional<ResponseEntity<?>> response = tryGroup();
+                Optional<ClusterLayout.Group> next = response.filter(any -> !request.forwarded())
+                        .flatMap(known -> layout.group(known.getHeaders().getFirst(Headers.GROUP)));
+                if (next.isEmpty()) {
+                    return response;
+                }
+                lastUnavailable = response.orElseThrow();
+                group = next.get().id();
+                request = request.toGroup(group);
+            }
+            return Optional.empty();
+        }
+
+        private Optional<ResponseEntity<?>> tryGroup() {
             Optional<Group> led = ledHere(group);
             if (led.isPresent()) {
                 return here.answer(led.get());
             }
-            Optional<Group> hosted = groups.group(group);
+            Optional<Group> hosted = groups.group(group).filter(any -> !layout.isChangingHere(group));
             if (request.forwarded()) {
                 // A forwarded request waits for this node to become the leader, and fails if another node leads.
                 if (hosted.isEmpty() || isOther(hosted.get().leadership())) {
@@ -165,18 +189,22 @@ public final class LeaderRouting {
          */
         private Optional<String> hintOrReplica() {
             String hint = hints.get(group);
-            if (hint != null) {
+            List<String> others = otherHosts();
+            if (hint != null && others.contains(hint)) {
                 return Optional.of(hint);
             }
-            List<String> others = layout.others(layout.groups().get(group).replicas());
             return others.isEmpty() ? Optional.empty() : Optional.of(others.get(nextReplica++ % others.size()));
+        }
+
+        private List<String> otherHosts() {
+            return layout.others(layout.groups().get(group).replicas());
         }
 
         private Optional<ResponseEntity<?>> forward(String url) {
             try {
                 ResponseEntity<byte[]> response = forwarder.forward(request, url, peerTimeout.plus(maxWait));
                 rememberLeader(response.getHeaders().getFirst(Headers.LEADER));
-                if (response.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE)) {
+                if (response.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE) && !isRedirect(response)) {
                     lastUnavailable = response;
                     return Optional.empty();
                 }
@@ -189,10 +217,10 @@ public final class LeaderRouting {
         }
 
         /**
-         * Remembers the reported leader only if it is a configured node, because credentials will be sent to that URL.
+         * Remembers the reported leader only if it hosts the group, because credentials will be sent to that URL.
          */
         private void rememberLeader(@Nullable String url) {
-            if (url != null && layout.others(layout.nodes()).contains(url)) {
+            if (url != null && otherHosts().contains(url)) {
                 hints.put(group, url);
             } else {
                 hints.remove(group);
@@ -214,14 +242,21 @@ public final class LeaderRouting {
         if (layout.groups().size() == 1) {
             return 0;
         }
-        return groups.all().stream()
+        List<Group> inUse = groups.all().stream()
+                .filter(group -> layout.isInUse(group.number()))
+                .toList();
+        return inUse.stream()
                 .filter(Group::isLedHere)
                 .min(Comparator.comparingInt(Group::openTransactions))
-                .or(() -> groups.all().stream()
+                .or(() -> inUse.stream()
                         .filter(group -> group.leadership().leader() != null)
                         .findFirst())
                 .map(Group::number)
-                .orElseGet(() ->
-                        ThreadLocalRandom.current().nextInt(layout.groups().size()));
+                .orElseGet(this::randomGroup);
+    }
+
+    private int randomGroup() {
+        int group = ThreadLocalRandom.current().nextInt(layout.groups().size());
+        return layout.isInUse(group) ? group : 0;
     }
 }

@@ -1,18 +1,19 @@
 package io.assent.coordinator.search;
 
 import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.GroupOpened;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.HostedGroups;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
 /**
@@ -20,11 +21,11 @@ import org.springframework.stereotype.Component;
  * Values are computed on demand, and are nonzero only on a group's leader.
  */
 @Component
-final class BacklogMetrics implements MeterBinder {
+final class BacklogMetrics {
     /** How long a group's counts are cached, so that reading several gauges causes only one scan. */
     private static final long CACHE_MILLIS = 1_000;
 
-    private final HostedGroups groups;
+    private final MeterRegistry meters;
     private final AttentionContext context;
     private final SteadyClock clock;
     private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
@@ -32,37 +33,39 @@ final class BacklogMetrics implements MeterBinder {
     /** The result of one scan. {@code inDoubtMillis} is the age of the oldest in-doubt transaction, or 0 if none. */
     private record Count(long at, long inDoubtMillis, Map<Attention.Code, Integer> attentionCounts) {}
 
-    BacklogMetrics(HostedGroups groups, AttentionContext context, SteadyClock clock) {
-        this.groups = groups;
+    BacklogMetrics(HostedGroups groups, AttentionContext context, SteadyClock clock, MeterRegistry meters) {
+        this.meters = meters;
         this.context = context;
         this.clock = clock;
+        groups.all().forEach(this::register);
     }
 
-    @Override
-    public void bindTo(MeterRegistry meters) {
-        for (Group group : groups.all()) {
-            String number = Integer.toString(group.number());
-            Gauge.builder("assent.branches.pending", group, BacklogMetrics::pendingBranches)
-                    .description("Branches that have not yet acknowledged a commit")
+    @EventListener
+    void onGroupOpened(GroupOpened event) {
+        register(event.group());
+    }
+
+    private void register(Group group) {
+        String number = Integer.toString(group.number());
+        Gauge.builder("assent.branches.pending", group, BacklogMetrics::pendingBranches)
+                .description("Branches that have not yet acknowledged a commit")
+                .tag("group", number)
+                .register(meters);
+        Gauge.builder("assent.indoubt.age", group, led -> count(led).inDoubtMillis() / 1000.0)
+                .description("Age of the oldest transaction with a preparing or prepared branch that has"
+                        + " not acknowledged the outcome")
+                .baseUnit("seconds")
+                .tag("group", number)
+                .register(meters);
+        for (Attention.Code code : Attention.Code.values()) {
+            Gauge.builder(
+                            "assent.attention",
+                            group,
+                            led -> count(led).attentionCounts().getOrDefault(code, 0))
+                    .description("Transactions that need attention, as listed by GET /v1/transactions?attention=ANY")
                     .tag("group", number)
+                    .tag("code", code.name().toLowerCase(Locale.ROOT))
                     .register(meters);
-            Gauge.builder("assent.indoubt.age", group, led -> count(led).inDoubtMillis() / 1000.0)
-                    .description("Age of the oldest transaction with a preparing or prepared branch that has"
-                            + " not acknowledged the outcome")
-                    .baseUnit("seconds")
-                    .tag("group", number)
-                    .register(meters);
-            for (Attention.Code code : Attention.Code.values()) {
-                Gauge.builder(
-                                "assent.attention",
-                                group,
-                                led -> count(led).attentionCounts().getOrDefault(code, 0))
-                        .description(
-                                "Transactions that need attention, as listed by GET /v1/transactions?attention=ANY")
-                        .tag("group", number)
-                        .tag("code", code.name().toLowerCase(Locale.ROOT))
-                        .register(meters);
-            }
         }
     }
 

@@ -1,13 +1,18 @@
 package io.assent.coordinator.store;
 
 import io.assent.protocol.state.GroupState.KeyedBegin;
+import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.InMemoryFacts;
 import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.SlotKey;
+import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -35,6 +40,7 @@ public final class BufferedFacts implements RetainedFacts {
     private volatile List<Buffer> buffers = List.of(new Buffer());
 
     private volatile Horizon horizon = Horizon.NONE;
+    private volatile HomeHorizons homes = HomeHorizons.NONE;
 
     private static final class Buffer {
         final InMemoryFacts facts = new InMemoryFacts();
@@ -45,6 +51,8 @@ public final class BufferedFacts implements RetainedFacts {
 
         /** The horizon at the moment when this buffer was frozen. */
         volatile Horizon frozenAt = Horizon.NONE;
+
+        volatile HomeHorizons homesWhenFrozen = HomeHorizons.NONE;
 
         void copyTo(RetainedFacts target) {
             if (hidesOlder) {
@@ -68,7 +76,17 @@ public final class BufferedFacts implements RetainedFacts {
     @Override
     public @Nullable KeyedBegin key(String key) {
         KeyedBegin begin = find(facts -> facts.key(key));
-        return begin == null || horizon.covers(begin.transaction()) ? null : begin;
+        return begin == null || homes.hasExpired(begin.transaction(), horizon) ? null : begin;
+    }
+
+    @Override
+    public List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit) {
+        SortedMap<String, SlotKey> newest = new TreeMap<>(SlotRange.KEY_ORDER);
+        find(facts -> {
+            facts.keys(slots, after, limit).forEach(key -> newest.putIfAbsent(key.key(), key));
+            return null; // Continues with the next layer.
+        });
+        return newest.values().stream().limit(limit).toList();
     }
 
     private <T> @Nullable T find(Function<RetainedFacts, @Nullable T> lookup) {
@@ -103,10 +121,17 @@ public final class BufferedFacts implements RetainedFacts {
     }
 
     @Override
+    public void forgetImported(HomeHorizons next) {
+        homes = next;
+        buffers.getFirst().facts.forgetImported(next);
+    }
+
+    @Override
     public void clear() {
         Buffer current = buffers.getFirst();
         current.hidesOlder = true;
         current.facts.clear();
+        homes = HomeHorizons.NONE;
         horizon = Horizon.NONE;
     }
 
@@ -137,6 +162,7 @@ public final class BufferedFacts implements RetainedFacts {
             buffer.facts.forEachKey(keys::put);
         }
         keys.forEach(all::putKey);
+        all.forgetImported(homes);
         all.forget(horizon);
         return all;
     }
@@ -158,7 +184,10 @@ public final class BufferedFacts implements RetainedFacts {
         Assert.state(buffers.size() == 1, "The frozen buffer has not been flushed");
         Buffer frozen = buffers.getFirst();
         frozen.frozenAt = horizon;
-        buffers = List.of(new Buffer(), frozen);
+        frozen.homesWhenFrozen = homes;
+        Buffer next = new Buffer();
+        next.facts.forgetImported(homes);
+        buffers = List.of(next, frozen);
     }
 
     /** Copies the frozen buffer to the store, and only then drops it. Must be called by the thread that froze it. */
@@ -166,6 +195,7 @@ public final class BufferedFacts implements RetainedFacts {
         Assert.state(buffers.size() == 2, "No buffer is frozen");
         Buffer frozen = buffers.getLast();
         frozen.copyTo(store);
+        store.forgetImported(frozen.homesWhenFrozen);
         store.forget(frozen.frozenAt);
         buffers = List.of(buffers.getFirst());
     }

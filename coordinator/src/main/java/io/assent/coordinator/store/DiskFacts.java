@@ -1,13 +1,18 @@
 package io.assent.coordinator.store;
 
 import io.assent.protocol.state.GroupState.KeyedBegin;
+import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.SlotKey;
+import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +30,7 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
     private final Database database;
     private final Reclaimer reclaimer;
     private volatile Horizon horizon = Horizon.NONE;
+    private volatile HomeHorizons homes = HomeHorizons.NONE;
 
     /** No stored outcome has a later birth, so the lookup of a new transaction needs no disk access. */
     private volatile Horizon lastBirth = Horizon.NONE;
@@ -96,7 +102,25 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
     @Override
     public @Nullable KeyedBegin key(String key) {
         KeyedBegin begin = database.get(FactRows.ofKey(key), FactRows::decodeBegin);
-        return begin == null || horizon.covers(begin.transaction()) ? null : begin;
+        return begin == null || hasExpired(begin) ? null : begin;
+    }
+
+    private boolean hasExpired(KeyedBegin begin) {
+        return homes.hasExpired(begin.transaction(), horizon);
+    }
+
+    @Override
+    public List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit) {
+        List<SlotKey> keys = new ArrayList<>();
+        byte[] from = after == null ? FactRows.ofSlot(slots.from()) : FactRows.after(FactRows.ofKey(after));
+        database.scan(from, FactRows.ofSlot(slots.to() + 1), (row, value) -> {
+            KeyedBegin begin = FactRows.decodeBegin(value);
+            if (!hasExpired(begin)) {
+                keys.add(new SlotKey(FactRows.keyOf(row), begin.transaction()));
+            }
+            return keys.size() < limit;
+        });
+        return keys;
     }
 
     @Override
@@ -118,9 +142,15 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
     }
 
     @Override
+    public void forgetImported(HomeHorizons next) {
+        homes = next;
+    }
+
+    @Override
     public void clear() {
         database.deleteRange(FactRows.FIRST_OUTCOME, FactRows.END);
         reclaimer.reset();
+        homes = HomeHorizons.NONE;
         horizon = Horizon.NONE;
     }
 
@@ -136,7 +166,7 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
     public void forEachKey(BiConsumer<String, KeyedBegin> visitor) {
         database.scan(FactRows.FIRST_KEY, FactRows.END, (row, value) -> {
             KeyedBegin begin = FactRows.decodeBegin(value);
-            if (!horizon.covers(begin.transaction())) {
+            if (!hasExpired(begin)) {
                 visitor.accept(FactRows.keyOf(row), begin);
             }
             return true;
@@ -149,7 +179,7 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
      * @return whether more work remains
      */
     public boolean reclaim() {
-        return reclaimer.step(horizon);
+        return reclaimer.step(horizon, this::hasExpired);
     }
 
     /**

@@ -60,6 +60,14 @@ final class FactRows {
                 .array();
     }
 
+    /** Returns the row before all keys of a slot. The slot may be one past the last. */
+    static byte[] ofSlot(int slot) {
+        return ByteBuffer.allocate(KEY_PREFIX_BYTES)
+                .put(FIRST_KEY)
+                .putShort((short) slot)
+                .array();
+    }
+
     static String keyOf(byte[] row) {
         return new String(row, KEY_PREFIX_BYTES, row.length - KEY_PREFIX_BYTES, StandardCharsets.UTF_8);
     }

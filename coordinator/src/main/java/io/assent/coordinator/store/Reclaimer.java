@@ -1,6 +1,8 @@
 package io.assent.coordinator.store;
 
+import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
+import java.util.function.Predicate;
 
 /**
  * Deletes the expired rows of a database in small steps.
@@ -38,12 +40,12 @@ final class Reclaimer {
     }
 
     /** Performs one step, and returns whether more work remains. */
-    boolean step(Horizon horizon) {
+    boolean step(Horizon horizon, Predicate<GroupState.KeyedBegin> expired) {
         if (reclaimed.compareTo(horizon) < 0) {
             deleteOutcomes(horizon);
         }
         if (keysToExamine > 0) {
-            deleteKeys(horizon);
+            deleteKeys(expired);
         }
         return reclaimed.compareTo(horizon) < 0 || keysToExamine > 0;
     }
@@ -65,11 +67,11 @@ final class Reclaimer {
         }
     }
 
-    private void deleteKeys(Horizon horizon) {
+    private void deleteKeys(Predicate<GroupState.KeyedBegin> expired) {
         long limit = Math.min(keysToExamine, ROWS_PER_STEP);
         visited = 0;
         database.scan(keyCursor, FactRows.END, (row, value) -> {
-            if (horizon.covers(FactRows.decodeBegin(value).transaction())) {
+            if (expired.test(FactRows.decodeBegin(value))) {
                 database.delete(row);
             }
             keyCursor = FactRows.after(row);

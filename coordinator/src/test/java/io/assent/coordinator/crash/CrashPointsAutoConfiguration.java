@@ -1,10 +1,8 @@
 package io.assent.coordinator.crash;
 
 import io.assent.coordinator.leader.Delivery;
-import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import java.nio.file.Path;
-import java.util.List;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
@@ -31,10 +29,7 @@ public class CrashPointsAutoConfiguration {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
                 if (name.equals("logs") && bean instanceof Logs logs) {
-                    List<Log> crashing = logs.hosted().stream()
-                            .<Log>map(log -> new CrashingLog(log, points))
-                            .toList();
-                    return (Logs) () -> crashing;
+                    return new CrashingLogs(logs, points);
                 }
                 return name.equals("lanes") && bean instanceof Delivery delivery
                         ? new CrashingDelivery(delivery, points)

@@ -104,6 +104,11 @@ final class CrashingLog implements Log {
     }
 
     @Override
+    public boolean isAlone() {
+        return log.isAlone();
+    }
+
+    @Override
     public String replica() {
         return log.replica();
     }

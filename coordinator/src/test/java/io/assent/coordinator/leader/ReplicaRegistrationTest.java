@@ -56,6 +56,8 @@ class ReplicaRegistrationTest {
         log.replicas = List.of(replica("n1", 5L));
 
         assertThat(due(1_000)).isEmpty();
-        assertThat(registration.nextCheckAt()).isEqualTo(Long.MAX_VALUE);
+
+        log.replicas = List.of(replica("n1", 5L), replica("n2", 5L));
+        assertThat(due(6_000)).as("after the group has grown").contains(new LogRecord.Holders(List.of("n1", "n2")));
     }
 }

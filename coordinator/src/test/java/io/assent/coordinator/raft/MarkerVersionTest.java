@@ -23,7 +23,7 @@ class MarkerVersionTest {
     private MarkerVersion start(boolean hasData) {
         Topology topology = new Topology("n1", directory, List.of(new Topology.Peer("n1", "127.0.0.1:0")), List.of());
         try (DataDirectory data = DataDirectory.open(topology, new LocalReplica("n1", false, false, hasData), null)) {
-            data.updateMarker();
+            data.updateMarker(topology);
         }
         MarkerVersion version = new MarkerVersion(directory, null);
         version.open();

@@ -72,7 +72,7 @@ class ClusterLayoutTest {
 
         int next = 0;
         for (ClusterLayout.Group group : layout.groups()) {
-            SlotRange slots = layout.slotsOf(group.id());
+            SlotRange slots = layout.catalog().slots().slotsOf(group.id()).getFirst();
             assertThat(slots.from()).isEqualTo(next);
             assertThat(slots.to() - slots.from() + 1).isBetween(SlotRange.SLOTS / groups, SlotRange.SLOTS / groups + 1);
             next = slots.to() + 1;
@@ -88,7 +88,11 @@ class ClusterLayoutTest {
 
         for (int i = 0; i < 1_000; i++) {
             String key = "key-" + i;
-            assertThat(layout.slotsOf(layout.groupOf(key)).contains(SlotRange.slotOf(key)))
+            assertThat(layout.catalog()
+                            .slots()
+                            .slotsOf(layout.groupOf(key))
+                            .getFirst()
+                            .contains(SlotRange.slotOf(key)))
                     .isTrue();
         }
     }

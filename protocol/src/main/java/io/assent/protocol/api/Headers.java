@@ -21,6 +21,12 @@ public final class Headers {
     /** On an inquiry from one participant to another: the HMAC of the addressed endpoint under their secret. */
     public static final String PEER_SIGNATURE = "Assent-Peer-Signature";
 
+    /**
+     * Between nodes, while slots move. In a 503 response to a begin request: the group to try next. In a forwarded begin
+     * request: the group that must handle it.
+     */
+    public static final String GROUP = "Assent-Group";
+
     /** In a response about a transaction: the base URL of its group's leader. */
     public static final String LEADER = "Assent-Leader";
 

@@ -38,6 +38,10 @@ public final class ForgetFence {
     private Horizon sealed = Horizon.NONE;
     private Horizon resealUpTo = Horizon.NONE;
     private long minRound = 1;
+
+    /** Whether an acceptor has rejected the current attempt's ballot as too low, so that a retry need not wait. */
+    private boolean outbid;
+
     private @Nullable SealAttempt currentAttempt;
 
     /** Sends the leader's requests to acceptors. */
@@ -153,14 +157,15 @@ public final class ForgetFence {
 
     /**
      * Starts sealing up to the target. Returns false if the group is not initialized or another attempt is in progress
-     * and has not timed out.
+     * and has neither timed out nor been outbid.
      */
     private boolean seal(Horizon target, long now) {
         LogRecord.Founded founded = state.get().founded();
         SealAttempt running = currentAttempt;
-        if (founded == null || running != null && now - running.startedAt() < sealTimeoutMillis) {
+        if (founded == null || running != null && !outbid && now - running.startedAt() < sealTimeoutMillis) {
             return false;
         }
+        outbid = false;
         SealAttempt attempt = new SealAttempt(now, target, rangesUpTo(target), new TreeSet<>());
         currentAttempt = attempt;
         attempt.ranges().forEach(range -> reserveRoundAndSeal(attempt, range, founded.incarnation()));
@@ -230,7 +235,9 @@ public final class ForgetFence {
                 }
             }
         } else if (response instanceof AcceptorReply.SealRefused refused) {
-            minRound = Math.max(minRound, refused.promised().roundAbove(range.acceptors()));
+            long needed = refused.promised().roundAbove(range.acceptors());
+            outbid |= needed > minRound;
+            minRound = Math.max(minRound, needed);
         }
     }
 }

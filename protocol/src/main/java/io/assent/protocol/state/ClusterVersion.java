@@ -12,8 +12,11 @@ public final class ClusterVersion {
     /** Adds checkpoints as snapshots, and acceptor cleanup that is independent of retention. */
     public static final int RETENTION = 1;
 
+    /** Adds the catalog, with which nodes, replicas and slots can change while the cluster runs. */
+    public static final int MEMBERSHIP = 2;
+
     /** The highest version that this build supports. */
-    public static final int LATEST = RETENTION;
+    public static final int LATEST = MEMBERSHIP;
 
     private ClusterVersion() {}
 

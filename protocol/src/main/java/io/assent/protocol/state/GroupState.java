@@ -1,5 +1,6 @@
 package io.assent.protocol.state;
 
+import io.assent.protocol.AcceptorList;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -47,6 +48,7 @@ public class GroupState {
     private volatile Horizon settled = Horizon.NONE;
     private volatile long lastTerm;
     private volatile int version = ClusterVersion.ORIGINAL;
+    private volatile ClusterState cluster = ClusterState.INITIAL;
 
     /**
      * A transaction that was begun with an idempotency key.
@@ -87,6 +89,42 @@ public class GroupState {
     /** Returns the {@linkplain ClusterVersion cluster version} whose formats this group may use. */
     public int version() {
         return version;
+    }
+
+    /** Returns the part of the state that changes when the cluster does. */
+    public ClusterState cluster() {
+        return cluster;
+    }
+
+    /** Returns the slots in which this group accepts new idempotency keys. */
+    public List<SlotRange> slots() {
+        List<SlotRange> moved = cluster.slots();
+        LogRecord.Founded current = founded;
+        return moved != null ? moved : current == null ? List.of() : current.slots();
+    }
+
+    /** Returns whether this group owns the slot of an idempotency key (D2). */
+    public boolean ownsSlotOf(String key) {
+        int slot = SlotRange.slotOf(key);
+        return slots().stream().anyMatch(range -> range.contains(slot));
+    }
+
+    /** Returns keys for a slot move, as {@link RetainedFacts#keys} does. */
+    public List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit) {
+        return facts().keys(slots, after, limit);
+    }
+
+    /** Returns whether every acceptor list above the floor has exactly the nodes of the latest PLACEMENT record (E4). */
+    public boolean areAcceptorsInPlace() {
+        LogRecord.Placed placed = cluster.placed();
+        return placed == null
+                || acceptors.above(floor()).values().stream()
+                        .allMatch(list -> nodesOf(list).sorted().toList().equals(placed.nodes()));
+    }
+
+    private static Stream<String> nodesOf(AcceptorList list) {
+        return list.acceptors().stream()
+                .map(entry -> ClusterNode.nodeOf(entry.id().replica()));
     }
 
     /** Returns the horizon. All transactions born at or before it have been forgotten. */
@@ -259,7 +297,9 @@ public class GroupState {
             case LogRecord.Founded r -> startIncarnation(r);
             case LogRecord.Forgotten r -> forget(r);
             case LogRecord.Acceptors r -> {
-                acceptors.put(entryTerm, r.acceptors());
+                if (nodesOf(r.acceptors()).allMatch(cluster::admitsAcceptorOn)) {
+                    acceptors.put(entryTerm, r.acceptors());
+                }
                 yield Known.APPLIED;
             }
             case LogRecord.Holders r -> {
@@ -272,6 +312,10 @@ public class GroupState {
             }
             case LogRecord.Settled r -> {
                 settled = Horizon.max(settled, r.floor());
+                yield Known.APPLIED;
+            }
+            case LogRecord.OfCluster r -> {
+                cluster = cluster.apply(r, group, slots(), facts());
                 yield Known.APPLIED;
             }
             case LogRecord.OfTransaction r -> applyToTransaction(r, entryTerm);
@@ -290,6 +334,7 @@ public class GroupState {
         transactions.clear();
         acceptors.clear();
         marks.clear();
+        cluster = ClusterState.INITIAL;
         horizon = Horizon.NONE;
         settled = Horizon.NONE;
         return Known.APPLIED;
@@ -320,7 +365,13 @@ public class GroupState {
         transactions.dropUndecided();
         acceptors.clear();
         settled = Horizon.NONE;
+        cluster = cluster.restored(null);
         founded = next;
+    }
+
+    /** Gives group 0 the catalog of the restored cluster. Must follow {@link #restoreAs}. */
+    public void restoreCatalog(Catalog catalog) {
+        cluster = cluster.restored(catalog);
     }
 
     private ApplyResult applyToTransaction(LogRecord.OfTransaction record, long entryTerm) {
@@ -337,7 +388,7 @@ public class GroupState {
             throw new IllegalStateException("Conflicting outcomes for transaction " + id + ": the floor " + settled
                     + " implies ABORTED, but a LEARNED record reports COMMITTED");
         }
-        return transactions.apply(record, entryTerm, founded);
+        return transactions.apply(record, entryTerm, this::ownsSlotOf);
     }
 
     private ApplyResult forget(LogRecord.Forgotten record) {
@@ -365,6 +416,12 @@ public class GroupState {
     /** Sets the floor of a state that {@link GroupStateCodec} is reading. */
     void restoreFloor(Horizon floor) {
         settled = floor;
+    }
+
+    /** Sets the cluster state of a state that {@link GroupStateCodec} is reading. */
+    void restoreCluster(ClusterState restored) {
+        cluster = restored;
+        facts().forgetImported(restored.homes());
     }
 
     /** Populates an empty state from a snapshot that {@link GroupStateCodec} has read. */

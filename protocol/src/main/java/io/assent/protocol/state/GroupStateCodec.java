@@ -30,8 +30,11 @@ public final class GroupStateCodec {
     /** The last format of cluster version 0, which adds the earlier incarnations. */
     private static final int FORMAT_WITHOUT_VERSION = 3;
 
-    /** The format of every later cluster version. It adds the version and the floor. */
-    private static final int LATEST_FORMAT = 4;
+    /** The format of cluster version 1, which adds the version and the floor. */
+    private static final int FORMAT_WITHOUT_CLUSTER_STATE = 4;
+
+    /** The format of cluster version 2, which adds the {@link ClusterState}. */
+    private static final int LATEST_FORMAT = 5;
 
     private GroupStateCodec() {}
 
@@ -85,15 +88,18 @@ public final class GroupStateCodec {
                 to.writeLong(before.lastTerm());
             });
         }
-        if (format == LATEST_FORMAT) {
+        if (format >= FORMAT_WITHOUT_CLUSTER_STATE) {
             out.writeShort(state.version());
             RecordFields.writeHorizon(out, state.floor());
+        }
+        if (format == LATEST_FORMAT) {
+            ClusterCodec.writeState(out, state.cluster());
         }
     }
 
     private static int formatOf(GroupState state) {
         if (state.version() > ClusterVersion.ORIGINAL) {
-            return LATEST_FORMAT;
+            return state.version() == ClusterVersion.RETENTION ? FORMAT_WITHOUT_CLUSTER_STATE : LATEST_FORMAT;
         }
         return state.earlier().isEmpty() ? FORMAT_WITHOUT_EARLIER_INCARNATIONS : FORMAT_WITHOUT_VERSION;
     }
@@ -142,11 +148,14 @@ public final class GroupStateCodec {
         List<EarlierIncarnation> earlier = format < FORMAT_WITHOUT_VERSION
                 ? List.of()
                 : RecordFields.readAll(in, from -> new EarlierIncarnation(readFounded(from), from.readLong()));
-        int version = format < LATEST_FORMAT
+        int version = format < FORMAT_WITHOUT_CLUSTER_STATE
                 ? ClusterVersion.ORIGINAL
                 : ClusterVersion.requireSupported(in.readUnsignedShort());
-        if (format == LATEST_FORMAT) {
+        if (format >= FORMAT_WITHOUT_CLUSTER_STATE) {
             state.restoreFloor(RecordFields.readHorizon(in));
+        }
+        if (format == LATEST_FORMAT) {
+            state.restoreCluster(ClusterCodec.readState(in));
         }
         state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, acceptors, holders, version));
         return state;

@@ -2,6 +2,8 @@ package io.assent.protocol.state;
 
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.GroupState.KeyedBegin;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -14,7 +16,12 @@ public final class InMemoryFacts implements RetainedFacts {
 
     private final FinishedTransactions outcomes = new FinishedTransactions();
     private final ConcurrentNavigableMap<String, KeyedBegin> begins = new ConcurrentSkipListMap<>();
-    private final NavigableMap<TransactionId, String> keysByTransaction = new TreeMap<>();
+
+    /** The keys in the order in which they expire, by the home group of their transactions. */
+    private final Map<Integer, NavigableMap<TransactionId, String>> keysByHome = new TreeMap<>();
+
+    private Horizon horizon = Horizon.NONE;
+    private HomeHorizons homes = HomeHorizons.NONE;
 
     @Override
     public TransactionStatus.@Nullable Finished outcome(Horizon birth) {
@@ -34,22 +41,59 @@ public final class InMemoryFacts implements RetainedFacts {
     @Override
     public void putKey(String key, KeyedBegin begin) {
         begins.put(key, begin);
-        keysByTransaction.put(begin.transaction(), key);
+        keysByHome
+                .computeIfAbsent(begin.transaction().group(), home -> new TreeMap<>())
+                .put(begin.transaction(), key);
     }
 
     @Override
-    public void forget(Horizon horizon) {
-        outcomes.forget(horizon);
-        while (!keysByTransaction.isEmpty() && horizon.covers(keysByTransaction.firstKey())) {
-            begins.remove(keysByTransaction.pollFirstEntry().getValue());
+    public void forget(Horizon next) {
+        horizon = next;
+        outcomes.forget(next);
+        removeExpiredKeys();
+    }
+
+    @Override
+    public void forgetImported(HomeHorizons next) {
+        homes = next;
+        removeExpiredKeys();
+    }
+
+    private void removeExpiredKeys() {
+        for (NavigableMap<TransactionId, String> keys : keysByHome.values()) {
+            while (!keys.isEmpty() && homes.hasExpired(keys.firstKey(), horizon)) {
+                Map.Entry<TransactionId, String> expired = keys.pollFirstEntry();
+                KeyedBegin current = begins.get(expired.getValue());
+                if (current != null && current.transaction().equals(expired.getKey())) {
+                    begins.remove(expired.getValue());
+                }
+            }
         }
+    }
+
+    @Override
+    public List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit) {
+        NavigableMap<String, SlotKey> first = new TreeMap<>(SlotRange.KEY_ORDER);
+        begins.forEach((key, begin) -> {
+            if (slots.contains(SlotRange.slotOf(key))
+                    && (after == null || SlotRange.KEY_ORDER.compare(key, after) > 0)
+                    && (first.size() < limit || SlotRange.KEY_ORDER.compare(key, first.lastKey()) < 0)) {
+                first.put(key, new SlotKey(key, begin.transaction()));
+                if (first.size() > limit) {
+                    first.pollLastEntry();
+                }
+            }
+        });
+        return List.copyOf(first.values());
     }
 
     @Override
     public void clear() {
         outcomes.clear();
         begins.clear();
-        keysByTransaction.clear();
+        keysByHome.clear();
+        horizon = Horizon.NONE;
+        homes = HomeHorizons.NONE;
     }
 
     @Override

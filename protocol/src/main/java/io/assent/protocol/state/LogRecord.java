@@ -173,4 +173,44 @@ public sealed interface LogRecord {
      *     transactions
      */
     record Forgotten(Horizon horizon, BirthMark mark) implements LogRecord {}
+
+    /** A record that changes the {@link ClusterState}. Requires {@link ClusterVersion#MEMBERSHIP}. */
+    sealed interface OfCluster extends LogRecord {}
+
+    /** Replaces the catalog in group 0. Applies only if the epoch is the next one. */
+    record CatalogChanged(Catalog catalog) implements OfCluster {}
+
+    /**
+     * Starts the addition or removal of a replica (E3). From then on, only acceptor lists on the given nodes apply.
+     *
+     * @param epoch the epoch of the change; the record is ignored unless it is above that of the previous one
+     * @param nodes the live nodes that host the group after the change
+     */
+    record Placed(long epoch, List<String> nodes) implements OfCluster {
+        public Placed {
+            nodes = List.copyOf(nodes);
+        }
+    }
+
+    /** Gives up slots. The group accepts no new keys in them, so the keys that it has can be copied (E6). */
+    record Released(SlotPart part) implements OfCluster {}
+
+    /**
+     * Stores one page of the keys of slots that another group has released (E7).
+     *
+     * @param after the last key of the previous page, or null for the first page
+     * @param keys the keys in {@link SlotRange#KEY_ORDER}; only the last page may be empty
+     * @param last whether no keys follow, so that the group acquires the slots
+     */
+    record Imported(SlotPart part, @Nullable String after, List<SlotKey> keys, boolean last) implements OfCluster {
+        public Imported {
+            keys = List.copyOf(keys);
+            if (keys.isEmpty() && !last) {
+                throw new IllegalArgumentException("Only the last page of an import may be empty");
+            }
+        }
+    }
+
+    /** Advances the horizons by which imported keys expire (E8). */
+    record HomesAdvanced(HomeHorizons homes) implements OfCluster {}
 }

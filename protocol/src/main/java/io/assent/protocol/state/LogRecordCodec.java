@@ -69,6 +69,7 @@ public final class LogRecordCodec {
     private static void write(DataOutput out, LogRecord record) throws IOException {
         switch (record) {
             case LogRecord.OfTransaction r -> writeOfTransaction(out, r);
+            case LogRecord.OfCluster r -> ClusterCodec.write(out, r);
             case LogRecord.Founded r -> writeFounded(out, r);
             case LogRecord.Forgotten r -> {
                 out.writeByte(11);
@@ -168,9 +169,7 @@ public final class LogRecordCodec {
             case 14 -> new LogRecord.Holders(RecordFields.readAll(in, DataInput::readUTF));
             case 15 -> new LogRecord.Version(ClusterVersion.requireSupported(in.readUnsignedShort()));
             case 16 -> new LogRecord.Settled(RecordFields.readHorizon(in));
-            default ->
-                throw new IllegalArgumentException(
-                        "The log contains a record of unknown kind " + kind + ": run a newer version");
+            default -> ClusterCodec.read(kind, in);
         };
     }
 
@@ -179,10 +178,7 @@ public final class LogRecordCodec {
         out.writeLong(record.incarnation());
         out.write(record.key().toByteArray());
         out.writeLong(record.replaces());
-        RecordFields.writeAll(out, record.slots(), (to, range) -> {
-            to.writeShort(range.from());
-            to.writeShort(range.to());
-        });
+        RecordFields.writeAll(out, record.slots(), ClusterCodec::writeSlots);
     }
 
     static LogRecord.Founded readFounded(DataInput in) throws IOException {
@@ -190,8 +186,7 @@ public final class LogRecordCodec {
         byte[] key = new byte[IncarnationKey.LENGTH];
         in.readFully(key);
         long replaces = in.readLong();
-        List<SlotRange> slots =
-                RecordFields.readAll(in, from -> new SlotRange(from.readUnsignedShort(), from.readUnsignedShort()));
+        List<SlotRange> slots = RecordFields.readAll(in, ClusterCodec::readSlots);
         return new LogRecord.Founded(incarnation, new IncarnationKey(key), replaces, slots);
     }
 

@@ -1,5 +1,6 @@
 package io.assent.protocol.state;
 
+import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,18 @@ public interface RetainedFacts {
     /** Advances the horizon. The facts of transactions at or below it are never returned again. */
     void forget(Horizon horizon);
 
-    /** Removes all facts and resets the horizon. */
+    /** Sets the horizons by which imported keys expire. A key's home group must be listed before the key is stored. */
+    void forgetImported(HomeHorizons homes);
+
+    /**
+     * Returns the first keys of some slots, in {@link SlotRange#KEY_ORDER}. Fewer keys than the limit mean that no more
+     * follow. The result may include expired keys, and may omit keys that are written during the call.
+     *
+     * @param after the key after which to start, or null to start with the first one
+     */
+    List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit);
+
+    /** Removes all facts and resets the horizons. */
     void clear();
 
     /** Visits the outcomes above the horizon in birth order. No thread may write meanwhile. */

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,17 +75,17 @@ final class Transactions {
      * Applies a record for a transaction that is above the horizon and belongs to the current incarnation or was
      * restored from a backup.
      *
-     * @param founded the record that created the current incarnation, which lists the group's slots
+     * @param ownsSlotOf whether the group owns the slot of an idempotency key
      * @return the state that holds afterwards
      */
-    ApplyResult apply(LogRecord.OfTransaction record, long entryTerm, LogRecord.@Nullable Founded founded) {
+    ApplyResult apply(LogRecord.OfTransaction record, long entryTerm, Predicate<String> ownsSlotOf) {
         TransactionId id = record.transaction();
         if (!record.concerns(id.protocol())) {
             return currentResult(id, open.get(id), entryTerm);
         }
         return switch (record) {
             case LogRecord.Learned r -> learn(r, entryTerm);
-            case LogRecord.Enrolled r -> enroll(r, entryTerm, founded);
+            case LogRecord.Enrolled r -> enroll(r, entryTerm, ownsSlotOf);
             case LogRecord.Decided r -> decide(r, entryTerm);
             case LogRecord.OnePhase r -> delegate(r, entryTerm);
             case LogRecord.Aborted r -> abort(id, entryTerm);
@@ -144,11 +145,11 @@ final class Transactions {
         return entryTerm > id.birthTerm() ? Known.DEAD : new ApplyResult.OwnedBy(id.birthTerm());
     }
 
-    private ApplyResult enroll(LogRecord.Enrolled record, long entryTerm, LogRecord.@Nullable Founded founded) {
+    private ApplyResult enroll(LogRecord.Enrolled record, long entryTerm, Predicate<String> ownsSlotOf) {
         TransactionId id = record.transaction();
         ApplyResult fenced = fence(id, entryTerm);
         KeyedBegin begin = new KeyedBegin(id, record.digest() == null ? "" : record.digest());
-        ApplyResult keyConflict = record.key() == null ? null : checkKey(record.key(), begin, founded);
+        ApplyResult keyConflict = record.key() == null ? null : checkKey(record.key(), begin, ownsSlotOf);
         if (keyConflict != null && (fenced == null || fenced == Known.ABORTED)) {
             if (fenced == null) {
                 // No client has seen this id. Store an abort: otherwise a duplicate of this record could open the
@@ -173,7 +174,7 @@ final class Transactions {
     }
 
     /** Returns the reason why the transaction cannot take the key, or null if it can or already holds it (D2). */
-    private @Nullable ApplyResult checkKey(String key, KeyedBegin begin, LogRecord.@Nullable Founded founded) {
+    private @Nullable ApplyResult checkKey(String key, KeyedBegin begin, Predicate<String> ownsSlotOf) {
         KeyedBegin holder = facts.key(key);
         if (holder != null) {
             boolean same = holder.transaction().equals(begin.transaction());
@@ -182,9 +183,7 @@ final class Transactions {
                     : new ApplyResult.KeyOf(
                             holder.transaction(), holder.digest().equals(begin.digest()));
         }
-        int slot = SlotRange.slotOf(key);
-        boolean owned = founded != null && founded.slots().stream().anyMatch(range -> range.contains(slot));
-        return owned ? null : Known.SLOT_ELSEWHERE;
+        return ownsSlotOf.test(key) ? null : Known.SLOT_ELSEWHERE;
     }
 
     private ApplyResult decide(LogRecord.Decided record, long entryTerm) {

@@ -144,6 +144,7 @@ final class Checker {
             case LogRecord.Acceptors r -> {}
             case LogRecord.Holders r -> {}
             case LogRecord.Version r -> {}
+            case LogRecord.OfCluster r -> {}
             case LogRecord.Settled r -> settled(state);
             case LogRecord.Founded r -> {}
         }

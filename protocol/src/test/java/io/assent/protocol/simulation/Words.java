@@ -47,6 +47,7 @@ final class Words {
             case LogRecord.Acceptors r -> "ACCEPTORS";
             case LogRecord.Holders r -> "HOLDERS";
             case LogRecord.Version r -> "VERSION";
+            case LogRecord.OfCluster r -> r.toString();
             case LogRecord.Settled r ->
                 "SETTLED up to " + r.floor().term() + "/"
                         + (r.floor().sequence() == Long.MAX_VALUE

@@ -49,7 +49,7 @@ final class AcceptorMaintenance {
      * Opens acceptors that are not open yet. Terminates the process if the log records a different acceptor for this
      * replica (Q1).
      */
-    @Scheduled(fixedDelay = 1, timeUnit = TimeUnit.SECONDS)
+    @Scheduled(fixedDelay = 100, timeUnit = TimeUnit.MILLISECONDS)
     void checkAcceptors() {
         acceptors.openOrVerify();
     }

@@ -61,6 +61,11 @@ final class AcceptorMetrics {
         }
     }
 
+    /** Forgets the floor of a group, so that its gauge is registered again if the group returns to this node. */
+    void forget(int group) {
+        floorLags.remove(group);
+    }
+
     private long floorLagNanos(int group) {
         FloorLag lag = floorLags.get(group);
         return lag == null ? 0 : lag.observedAt() - lag.since();

@@ -8,6 +8,7 @@ import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
+import io.assent.protocol.state.ClusterNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ final class GroupAcceptors implements Acceptors {
 
     @Override
     public CompletableFuture<Optional<AcceptorList>> discover() {
-        List<CompletableFuture<Optional<AcceptorList.Entry>>> futures = localAcceptor.log().status().replicas().stream()
+        List<CompletableFuture<Optional<AcceptorList.Entry>>> futures = localAcceptor.log().acceptorReplicas().stream()
                 .map(this::discover)
                 .toList();
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
@@ -69,8 +70,16 @@ final class GroupAcceptors implements Acceptors {
     public CompletableFuture<AcceptorReply> ask(AcceptorList.Entry to, AcceptorRequest request) {
         CompletableFuture<AcceptorReply> reply = to.id().replica().equals(localAcceptor.replica())
                 ? localAcceptor.submit(to.id(), request)
-                : connection(to).submit(request);
+                : connection(atCurrentUrl(to)).submit(request);
         return reply.orTimeout(NodeClient.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Replaces the URL that the log has recorded, because the node may have been given another one since. */
+    private AcceptorList.Entry atCurrentUrl(AcceptorList.Entry recorded) {
+        return layout.node(ClusterNode.nodeOf(recorded.id().replica()))
+                .map(ClusterLayout.Node::url)
+                .map(url -> new AcceptorList.Entry(recorded.id(), url))
+                .orElse(recorded);
     }
 
     private AcceptorConnection connection(AcceptorList.Entry to) {

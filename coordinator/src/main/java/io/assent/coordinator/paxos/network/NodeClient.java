@@ -20,7 +20,9 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.http.HttpStatusCode;
 import org.springframework.stereotype.Component;
+import tools.jackson.core.JacksonException;
 
 /** Sends a request to another node, without retries, and returns the response body. */
 @Component
@@ -35,15 +37,12 @@ public final class NodeClient implements DisposableBean {
     /** The response size limit. It exceeds a full batch of promises, each with the maximum number of participants. */
     private static final long MAX_RESPONSE_BYTES = 64L * 1024 * 1024;
 
-    private static final int OK = 200;
-    private static final int NO_CONTENT = 204;
-
     private final Credentials credentials;
     private final Tls tls;
     private final HttpClient http;
 
     NodeClient(ClusterProperties properties, Credentials credentials, Tls tls) {
-        if (properties.nodes().size() > 1) {
+        if (properties.nodes().size() > 1 || properties.join() != null) {
             credentials.requireForNodes();
         }
         this.credentials = credentials;
@@ -80,6 +79,11 @@ public final class NodeClient implements DisposableBean {
     /** Queries whether a node is low on disk space. The future never fails, and yields empty without a response. */
     public CompletableFuture<Optional<Boolean>> hasLowDisk(String url) {
         return identity(url).thenApply(identity -> identity.map(IdentityForm::hasLowDisk));
+    }
+
+    /** Sends a GET request. The future fails if no successful response arrives in time. */
+    public CompletableFuture<byte[]> get(String url, String path) {
+        return send(url, path, HttpRequest.newBuilder());
     }
 
     /**
@@ -120,18 +124,29 @@ public final class NodeClient implements DisposableBean {
 
     private static CompletableFuture<byte[]> bodyOf(HttpResponse<byte[]> response) {
         int status = response.statusCode();
-        return status == OK || status == NO_CONTENT
+        return HttpStatusCode.valueOf(status).is2xxSuccessful()
                 ? CompletableFuture.completedFuture(response.body())
-                : CompletableFuture.failedFuture(new StatusException(response.uri(), status));
+                : CompletableFuture.failedFuture(new StatusException(response.uri(), status, response.body()));
     }
 
     /** Signals that a node responded with an unsuccessful status. */
     public static final class StatusException extends IOException {
         private final int status;
+        private final byte[] body;
 
-        private StatusException(URI uri, int status) {
+        private StatusException(URI uri, int status, byte[] body) {
             super(uri + " returned HTTP " + status);
             this.status = status;
+            this.body = body;
+        }
+
+        /** Returns the detail of the problem in the response, or else this exception's message. */
+        public String detail() {
+            try {
+                return AcceptorJson.LENIENT.readTree(body).path("detail").asString(getMessage());
+            } catch (JacksonException e) {
+                return String.valueOf(getMessage());
+            }
         }
 
         /** Returns the HTTP status code. */

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -31,7 +32,9 @@ public final class OwnAcceptors implements AutoCloseable {
 
     private final ClusterLayout layout;
     private final NodeClient client;
-    private final SortedMap<Integer, OwnAcceptor> byGroup = new TreeMap<>();
+    private final AcceptorMetrics metrics;
+    private final SortedMap<Integer, OwnAcceptor> byGroup = new ConcurrentSkipListMap<>();
+    private final Function<Log, OwnAcceptor> factory;
     private volatile boolean started;
 
     OwnAcceptors(
@@ -43,11 +46,31 @@ public final class OwnAcceptors implements AutoCloseable {
             AcceptorMetrics metrics) {
         this.layout = layout;
         this.client = client;
-        for (Log log : logs.hosted()) {
+        this.metrics = metrics;
+        this.factory = log -> {
             int group = log.state().group();
             Path directory = node.dataDir().resolve("acceptors").resolve("group-" + group);
-            var settings = AcceptorStoreSettings.of(directory, log.replica(), group);
-            byGroup.put(group, new OwnAcceptor(log, settings, processEnd, metrics));
+            return new OwnAcceptor(log, AcceptorStoreSettings.of(directory, log.replica(), group), processEnd, metrics);
+        };
+        logs.hosted().forEach(this::add);
+    }
+
+    /** Adds the acceptor of a group. If the acceptors have been started, the next periodic check opens it. */
+    OwnAcceptor add(Log log) {
+        OwnAcceptor acceptor = factory.apply(log);
+        byGroup.put(acceptor.group(), acceptor);
+        return acceptor;
+    }
+
+    /**
+     * Closes the acceptor of a group, but keeps its storage, which is nearly empty by then. The group's log may still
+     * record this acceptor if the node returns (Q1).
+     */
+    void remove(int group) {
+        OwnAcceptor removed = byGroup.remove(group);
+        if (removed != null) {
+            removed.close();
+            metrics.forget(group);
         }
     }
 

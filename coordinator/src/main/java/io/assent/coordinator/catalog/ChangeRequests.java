@@ -1,0 +1,180 @@
+package io.assent.coordinator.catalog;
+
+import io.assent.coordinator.catalog.CatalogForms.JoinForm;
+import io.assent.coordinator.catalog.CatalogForms.SyncForm;
+import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.routing.LeaderRouting;
+import io.assent.coordinator.routing.NoLeaderException;
+import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.security.Caller;
+import io.assent.protocol.api.LayoutView;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.cluster.ClusterRequests;
+import io.assent.protocol.cluster.NodeReport;
+import io.assent.protocol.cluster.Survey;
+import io.assent.protocol.cluster.UnsafeRequestException;
+import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
+import jakarta.servlet.http.HttpServletRequest;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Handles the requests that change the cluster and report their progress. They run at the leader of group 0. */
+@RestController
+public final class ChangeRequests {
+
+    private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
+    private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(1);
+    private static final Pattern NODE_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final String NODE = CatalogClient.NODES + "/{id}";
+
+    private final Logs logs;
+    private final LeaderRouting routing;
+    private final CatalogLeader leader;
+
+    ChangeRequests(Logs logs, LeaderRouting routing, CatalogLeader leader) {
+        this.logs = logs;
+        this.routing = routing;
+        this.leader = leader;
+    }
+
+    /**
+     * Returns the layout according to the leader of group 0. Without a leader, returns this node's copy, which may be
+     * outdated and is therefore never reported as settled.
+     */
+    @GetMapping("/v1/cluster/layout")
+    ResponseEntity<?> layout(HttpServletRequest request) {
+        IncomingRequest incoming = IncomingRequest.of(request);
+        try {
+            ResponseEntity<?> response = routing.atLeader(
+                    0,
+                    incoming,
+                    Duration.ZERO,
+                    group -> LeaderAnswer.await(group.barrier(), BARRIER_TIMEOUT)
+                            .filter(LeaderAnswer.Barrier.class::isInstance)
+                            .map(any -> ResponseEntity.ok(LayoutViews.of(leader.latest(), leader.obstacle()))));
+            if (response.getStatusCode().is2xxSuccessful()) {
+                return response;
+            }
+        } catch (NoLeaderException e) {
+            if (incoming.forwarded()) {
+                throw e;
+            }
+        }
+        return ResponseEntity.ok(LayoutViews.unconfirmed(leader.latest()));
+    }
+
+    /** Adds a node at its own request, or updates its entry. The details are taken from the node's report. */
+    @PostMapping(CatalogClient.NODES)
+    ResponseEntity<?> join(@RequestBody(required = false) @Nullable JoinForm body, HttpServletRequest request) {
+        String id = checked(body == null ? null : body.id());
+        String url = body == null ? null : body.url();
+        if (url == null || !url.matches("(?i)https?://[!-~]{1,247}")) {
+            throw RefusedRequestException.ofField("url", "must be the base URL of the node");
+        }
+        return change(request, "A node registers: node=" + id + " url=" + url, (catalog, survey) -> {
+            NodeReport report = leader.send(
+                            new ClusterNode(id, id, url, null, null, ClusterNode.State.ACTIVE), SyncForm.PROBE)
+                    .join()
+                    .filter(probed -> url.equals(probed.node().url()))
+                    .orElseThrow(() -> new UnsafeRequestException("Node " + id + " does not respond at " + url
+                            + ". Check its assent.node.url, and that all nodes have the same credentials."));
+            boolean foreign = report.cluster() != 0 && report.cluster() != catalog.cluster();
+            if (foreign || catalog.node(id).isEmpty() && !report.hosted().isEmpty()) {
+                throw new UnsafeRequestException(
+                        "Node " + id + " has data that does not belong to this cluster. Start it"
+                                + " with an empty data directory and assent.cluster.join.");
+            }
+            return ClusterRequests.register(catalog, report.node());
+        });
+    }
+
+    @PostMapping(NODE + "/drain")
+    ResponseEntity<?> drain(@PathVariable String id, HttpServletRequest request) {
+        return change(
+                request,
+                "An operator drains a node: node=" + checked(id),
+                (catalog, survey) -> ClusterRequests.drain(catalog, id, survey));
+    }
+
+    @DeleteMapping(NODE + "/drain")
+    ResponseEntity<?> cancelDrain(@PathVariable String id, HttpServletRequest request) {
+        return change(
+                request,
+                "An operator cancels a drain: node=" + checked(id),
+                (catalog, survey) -> ClusterRequests.cancelDrain(catalog, id));
+    }
+
+    @DeleteMapping(NODE)
+    ResponseEntity<?> remove(
+            @PathVariable String id, @RequestParam(defaultValue = "false") boolean force, HttpServletRequest request) {
+        Optional<ClusterNode> node = leader.latest().node(checked(id));
+        ResponseEntity<?> response = change(
+                request,
+                "An operator removes a node: node=" + id + " force=" + force,
+                (catalog, survey) -> ClusterRequests.remove(catalog, id, force, survey));
+        if (response.getBody() instanceof LayoutView) {
+            node.ifPresent(leader::notifyRemoved);
+        }
+        return response;
+    }
+
+    /** Sets the number of groups, the number of replicas, or both. */
+    public ResponseEntity<?> resize(@Nullable Integer groups, @Nullable Integer replicas, HttpServletRequest request) {
+        requireBetweenOneAnd(Catalog.MAX_GROUPS, groups, "groups");
+        requireBetweenOneAnd(ClusterRequests.MAX_REPLICAS, replicas, "replicas");
+        return change(
+                request,
+                "An operator resizes the cluster: groups=" + Objects.toString(groups, "unchanged") + " replicas="
+                        + Objects.toString(replicas, "unchanged"),
+                (catalog, survey) -> ClusterRequests.resize(
+                        catalog,
+                        Objects.requireNonNullElse(groups, catalog.groups().size()),
+                        Objects.requireNonNullElse(replicas, catalog.replicas()),
+                        survey));
+    }
+
+    private static void requireBetweenOneAnd(int maximum, @Nullable Integer value, String field) {
+        if (value != null && (value < 1 || value > maximum)) {
+            throw RefusedRequestException.ofField(field, "must be between 1 and " + maximum);
+        }
+    }
+
+    private static String checked(@Nullable String id) {
+        if (id == null || !NODE_ID.matcher(id).matches()) {
+            throw RefusedRequestException.ofField(
+                    "id", "must be a node ID of 1 to 64 letters, digits, dots, dashes or underscores");
+        }
+        return id;
+    }
+
+    private ResponseEntity<?> change(
+            HttpServletRequest request, String action, BiFunction<Catalog, Survey, Catalog> change) {
+        String caller = Caller.of(request).description();
+        return routing.atLeader(0, IncomingRequest.of(request), Duration.ZERO, group -> {
+            try {
+                Optional<Catalog> result = logs.of(0).flatMap(log -> leader.change(log, change));
+                result.ifPresent(catalog -> AUDIT.info("{} epoch={} caller=\"{}\"", action, catalog.epoch(), caller));
+                return result.map(catalog -> ResponseEntity.accepted().body(LayoutViews.of(catalog, null)));
+            } catch (UnsafeRequestException e) {
+                throw RefusedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
+            }
+        });
+    }
+}
