@@ -836,6 +836,290 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/cluster/nodes:
+    post:
+      tags:
+      - cluster
+      summary: Register a node
+      description: "A node that starts with assent.cluster.join sends this request\
+        \ itself, as does a node whose URL or zone has changed. Both \"id\" and \"\
+        url\" are required. The cluster reads the other details from the node at that\
+        \ URL."
+      operationId: registerNode
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/JoinForm"
+            example:
+              id: n4
+              url: http://127.0.0.1:8084
+        required: false
+      responses:
+        "202":
+          description: "The cluster lists the node, and moves its share of the replicas\
+            \ to it"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LayoutView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/cluster/nodes/{id}/drain:
+    post:
+      tags:
+      - cluster
+      summary: Drain a node
+      description: "Moves all replicas to other nodes. The node keeps forwarding requests.\
+        \ Returns 409 if too few nodes would remain, or if a node does not respond."
+      operationId: drainNode
+      parameters:
+      - name: id
+        in: path
+        description: The ID of the node
+        required: true
+        schema:
+          type: string
+        example: n3
+      responses:
+        "202":
+          description: The node is draining or drained
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LayoutView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+    delete:
+      tags:
+      - cluster
+      summary: Cancel a drain
+      description: Lets a draining or drained node host replicas again.
+      operationId: cancelDrain
+      parameters:
+      - name: id
+        in: path
+        description: The ID of the node
+        required: true
+        schema:
+          type: string
+        example: n3
+      responses:
+        "202":
+          description: The node is active
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LayoutView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/cluster/groups/{group}/snapshot:
     post:
       tags:
@@ -1337,27 +1621,29 @@ paths:
     patch:
       tags:
       - cluster
-      summary: Raise the cluster version
-      description: Enables the formats of a newer release after every node has been
-        upgraded. Earlier releases then reject the nodes' data. Returns 409 if a node
-        does not respond or does not support the version.
-      operationId: raiseClusterVersion
+      summary: "Change the cluster version, or the number of groups and replicas"
+      description: "Set either \"version\", or one or both of \"groups\" (1 to 1,024,\
+        \ never fewer than now) and \"replicas\" (1 to 9). Raising the version enables\
+        \ the formats of a newer release, and earlier releases then reject the nodes'\
+        \ data. Returns 409 with the obstacle if the change is not possible, for example\
+        \ because a node does not respond."
+      operationId: changeCluster
       requestBody:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/VersionForm"
+              $ref: "#/components/schemas/ClusterForm"
             example:
-              version: 1
+              groups: 4
         required: false
       responses:
         "202":
-          description: "The version is being raised, or is already in use. GET /v1/cluster\
-            \ shows the progress."
+          description: "The change has started, or was requested before. The response\
+            \ to a version has no body."
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/LayoutView"
         "400":
           description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
             \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
@@ -1981,6 +2267,93 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/cluster/layout:
+    get:
+      tags:
+      - cluster
+      summary: Get the placement of replicas and the progress of a change
+      description: "Every requested change is complete when \"settled\" is true. If\
+        \ group 0 has no leader, returns this node's copy of the layout, which is\
+        \ never reported as settled."
+      operationId: getLayout
+      responses:
+        "200":
+          description: The layout
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LayoutView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/activity:
     get:
       tags:
@@ -1996,6 +2369,108 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ActivityView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/cluster/nodes/{id}:
+    delete:
+      tags:
+      - cluster
+      summary: Remove a node
+      description: "Removes a drained node, whose process then exits. Returns 409\
+        \ if the node has not been drained, unless it does not respond and \"force\"\
+        \ is true."
+      operationId: removeNode
+      parameters:
+      - name: id
+        in: path
+        description: The ID of the node
+        required: true
+        schema:
+          type: string
+        example: n3
+      - name: force
+        in: query
+        description: Whether to remove a node that does not respond and has not been
+          drained. This cannot be undone.
+        schema:
+          type: boolean
+          default: false
+      responses:
+        "202":
+          description: "The node is being removed, or is not listed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LayoutView"
         "400":
           description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
             \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
@@ -2316,6 +2791,13 @@ components:
       - branch
       - outcome
       - transaction
+    JoinForm:
+      type: object
+      properties:
+        id:
+          type: string
+        url:
+          type: string
     LeaderForm:
       type: object
       properties:
@@ -2412,10 +2894,16 @@ components:
           format: int64
           description: "the promised ballot that prevented acceptance, or null if\
             \ there is none"
-    VersionForm:
+    ClusterForm:
       type: object
       properties:
         version:
+          type: integer
+          format: int32
+        groups:
+          type: integer
+          format: int32
+        replicas:
           type: integer
           format: int32
     BreakerState:
@@ -3222,6 +3710,145 @@ components:
       required:
       - complete
       - events
+    LayoutGroup:
+      type: object
+      properties:
+        id:
+          type: integer
+          format: int32
+          description: the group number
+        nodes:
+          type: array
+          description: "the nodes that have a replica, including one that is joining\
+            \ or leaving"
+          items:
+            type: string
+        target:
+          type: array
+          description: the nodes that will have a replica when the change is complete
+          items:
+            type: string
+        joining:
+          type: string
+          description: the node whose replica is being added; null if there is none
+        leaving:
+          type: string
+          description: the node whose replica is being removed; null if there is none
+        slots:
+          type: integer
+          format: int32
+          description: "the number of hash slots that the group owns, of 16,384"
+      required:
+      - id
+      - nodes
+      - slots
+      - target
+    LayoutNode:
+      type: object
+      properties:
+        id:
+          type: string
+          description: the node id
+        url:
+          type: string
+          description: the base URL of the REST API; null for a single node without
+            a configured address
+        zone:
+          type: string
+          description: the configured zone; null if there is none
+        state:
+          $ref: "#/components/schemas/MembershipState"
+          description: "ACTIVE, DRAINING, DRAINED or REMOVING"
+        groups:
+          type: array
+          description: the groups of which the node has a replica
+          items:
+            type: integer
+            format: int32
+      required:
+      - groups
+      - id
+      - state
+    LayoutSlotMove:
+      type: object
+      properties:
+        from:
+          type: integer
+          format: int32
+          description: the first slot
+        to:
+          type: integer
+          format: int32
+          description: "the last slot, inclusive"
+        source:
+          type: integer
+          format: int32
+          description: the group that gives up the slots
+        target:
+          type: integer
+          format: int32
+          description: the group that receives them
+      required:
+      - from
+      - source
+      - target
+      - to
+    LayoutView:
+      type: object
+      properties:
+        epoch:
+          type: integer
+          format: int64
+          description: increases with every step of a change; 0 if the cluster has
+            never changed
+        replicas:
+          type: integer
+          format: int32
+          description: the number of replicas that each group should have
+        settled:
+          type: boolean
+          description: whether every requested change is complete
+        replicaChangesLeft:
+          type: integer
+          format: int32
+          description: the additions and removals of replicas that are in progress
+            or still to come
+        slotsToMove:
+          type: integer
+          format: int32
+          description: the slots that are moving or still have to move
+        waitingFor:
+          type: string
+          description: "what the change in progress is waiting for; null if nothing,\
+            \ or if unknown"
+        nodes:
+          type: array
+          description: "the nodes, sorted by id"
+          items:
+            $ref: "#/components/schemas/LayoutNode"
+        groups:
+          type: array
+          description: "the groups, sorted by number"
+          items:
+            $ref: "#/components/schemas/LayoutGroup"
+        slotMove:
+          $ref: "#/components/schemas/LayoutSlotMove"
+          description: the slot move in progress; null if there is none
+      required:
+      - epoch
+      - groups
+      - nodes
+      - replicaChangesLeft
+      - replicas
+      - settled
+      - slotsToMove
+    MembershipState:
+      type: string
+      enum:
+      - ACTIVE
+      - DRAINING
+      - DRAINED
+      - REMOVING
     LiveEventView:
       type: object
       properties:

@@ -218,16 +218,86 @@ GET /v1/cluster:
     does not respond is reported as DOWN.
 
 PATCH /v1/cluster:
-  operationId: raiseClusterVersion
+  operationId: changeCluster
   tags: [cluster]
-  summary: Raise the cluster version
+  summary: Change the cluster version, or the number of groups and replicas
   description: >-
-    Enables the formats of a newer release after every node has been upgraded. Earlier releases then reject the nodes'
-    data. Returns 409 if a node does not respond or does not support the version.
+    Set either "version", or one or both of "groups" (1 to 1,024, never fewer than now) and "replicas" (1 to 9). Raising
+    the version enables the formats of a newer release, and earlier releases then reject the nodes' data. Returns 409
+    with the obstacle if the change is not possible, for example because a node does not respond.
   responses:
     "202":
-      description: The version is being raised, or is already in use. GET /v1/cluster shows the progress.
-      content: {application/json: {schema: {type: object}}}
+      description: The change has started, or was requested before. The response to a version has no body.
+      content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+
+GET /v1/cluster/layout:
+  operationId: getLayout
+  tags: [cluster]
+  summary: Get the placement of replicas and the progress of a change
+  description: >-
+    Every requested change is complete when "settled" is true. If group 0 has no leader, returns this node's copy of the
+    layout, which is never reported as settled.
+  responses:
+    "200":
+      description: The layout
+      content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+
+POST /v1/cluster/nodes:
+  operationId: registerNode
+  tags: [cluster]
+  summary: Register a node
+  description: >-
+    A node that starts with assent.cluster.join sends this request itself, as does a node whose URL or zone has changed.
+    Both "id" and "url" are required. The cluster reads the other details from the node at that URL.
+  responses:
+    "202":
+      description: The cluster lists the node, and moves its share of the replicas to it
+      content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+
+POST /v1/cluster/nodes/{id}/drain:
+  operationId: drainNode
+  tags: [cluster]
+  summary: Drain a node
+  description: >-
+    Moves all replicas to other nodes. The node keeps forwarding requests. Returns 409 if too few nodes would remain, or
+    if a node does not respond.
+  parameters:
+    - {name: id, in: path, required: true, description: The ID of the node, example: n3}
+  responses:
+    "202":
+      description: The node is draining or drained
+      content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+
+DELETE /v1/cluster/nodes/{id}/drain:
+  operationId: cancelDrain
+  tags: [cluster]
+  summary: Cancel a drain
+  description: >-
+    Lets a draining or drained node host replicas again.
+  parameters:
+    - {name: id, in: path, required: true, description: The ID of the node, example: n3}
+  responses:
+    "202":
+      description: The node is active
+      content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+
+DELETE /v1/cluster/nodes/{id}:
+  operationId: removeNode
+  tags: [cluster]
+  summary: Remove a node
+  description: >-
+    Removes a drained node, whose process then exits. Returns 409 if the node has not been drained, unless it does not
+    respond and "force" is true.
+  parameters:
+    - {name: id, in: path, required: true, description: The ID of the node, example: n3}
+    - name: force
+      in: query
+      description: Whether to remove a node that does not respond and has not been drained. This cannot be undone.
+      schema: {type: boolean, default: false}
+  responses:
+    "202":
+      description: The node is being removed, or is not listed
+      content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
 
 GET /v1/cluster/slots:
   operationId: getSlots

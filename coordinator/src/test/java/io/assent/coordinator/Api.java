@@ -104,6 +104,10 @@ final class Api {
         return send(builder, path, headers);
     }
 
+    Reply delete(String path, String... headers) {
+        return send(HttpRequest.newBuilder().DELETE(), path, headers);
+    }
+
     Reply send(HttpRequest.Builder builder, String path, String... headers) {
         builder.uri(URI.create(url + path)).timeout(Duration.ofSeconds(90));
         if (headers.length > 0) {

@@ -97,7 +97,7 @@ class ApiDescriptionTest {
                         "getParticipants",
                         "getActivity",
                         "getCluster",
-                        "raiseClusterVersion",
+                        "changeCluster", "getLayout", "registerNode", "drainNode", "cancelDrain", "removeNode",
                         "getSlots",
                         "getKeys",
                         "backUpGroup",
@@ -117,6 +117,7 @@ class ApiDescriptionTest {
         assertThat(words("AttentionView", "code")).isEqualTo(namesIn("search.Attention$Code"));
         assertThat(words("ParticipantsEndpoint", "state")).hasSameElementsAs(namesIn("search.EndpointState"));
         assertThat(words("LookupAnswerItem", "outcome")).containsExactly("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
+        assertThat(words("LayoutNode", "state")).containsExactly("ACTIVE", "DRAINING", "DRAINED", "REMOVING");
         assertThat(words("ProblemView", "type"))
                 .contains("about:blank")
                 .containsAll(Arrays.stream(ProblemType.values())
@@ -142,6 +143,14 @@ class ApiDescriptionTest {
                         .at("/requestBody/required")
                         .asBoolean())
                 .isFalse();
+    }
+
+    @Test
+    void distinguishesNodeIdsFromTransactionIds() {
+        assertThat(operations().get("drainNode").at("/parameters/0/description").asString())
+                .contains("node");
+        assertThat(operations().get("getEvents").at("/parameters/0/description").asString())
+                .contains("transaction");
     }
 
     /** Several records have an Item: described as one, each would have the fields of the others. */

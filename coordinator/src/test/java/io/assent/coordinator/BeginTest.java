@@ -214,6 +214,15 @@ class BeginTest {
     }
 
     @Test
+    void namesTheHomeGroupOfAMovedKeyToTheForwardingNode() {
+        group.answers(new LeaderAnswer.KeyAtHome(1));
+
+        Api.Reply reply = api.post(PATH, "", KEY, "k", "Assent-Forwarded", "1").expect(ProblemType.NOT_READY);
+
+        assertThat(reply.header("Assent-Group")).contains("1");
+    }
+
+    @Test
     void saysThatPaxosCommitNeedsEveryReplicaOnce() {
         group.answers(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
 

@@ -53,7 +53,7 @@ class ClusterVersionTest {
 
         assertThat(cluster.text("/version")).isEqualTo("0");
         assertThat(cluster.text("/groups/0/version")).isEqualTo("0");
-        assertThat(cluster.text("/nodes/0/supportedClusterVersion")).isEqualTo("1");
+        assertThat(cluster.text("/nodes/0/supportedClusterVersion")).isEqualTo("2");
         assertThat(cluster.text("/nodes/0/persistedClusterVersion")).isEqualTo("1");
         assertThat(meters.get("assent.cluster.version")
                         .tag("group", "0")
@@ -61,15 +61,15 @@ class ClusterVersionTest {
                         .value())
                 .isZero();
         assertThat(meters.get("assent.cluster.version.supported").gauge().value())
-                .isOne();
+                .isEqualTo(2);
     }
 
     @Test
     void namesTheObstacle() {
-        assertThat(api.patch(CLUSTER, "{'version':2}")
+        assertThat(api.patch(CLUSTER, "{'version':3}")
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
-                .contains("node n1 supports only version 1");
+                .contains("node n1 supports only version 2");
         assertThat(stored.get()).isZero();
 
         stored.reset(1);
@@ -77,6 +77,15 @@ class ClusterVersionTest {
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
                 .contains("cannot be lowered");
+    }
+
+    @Test
+    void changingTheClusterRequiresVersionTwo() {
+        assertThat(api.patch(CLUSTER, "{'groups':2}")
+                        .expect(ProblemType.CLUSTER_CONFLICT)
+                        .text("/detail"))
+                .contains("requires version 2");
+        assertThat(api.get(CLUSTER + "/layout").expect(200).text("/epoch")).isEqualTo("0");
     }
 
     @Test
@@ -99,11 +108,11 @@ class ClusterVersionTest {
 
     @Test
     void persistsASupportedVersionForAnotherNode() {
-        assertThat(api.post(NODE, "{'version':2}").expect(200).text("/persisted"))
+        assertThat(api.post(NODE, "{'version':3}").expect(200).text("/persisted"))
                 .isEqualTo("0");
 
         assertThat(api.post(NODE, "{'version':1}").expect(200).response().body())
-                .isEqualTo("{\"node\":\"n1\",\"supported\":1,\"persisted\":1,\"newCluster\":false}");
+                .isEqualTo("{\"node\":\"n1\",\"supported\":2,\"persisted\":1,\"newCluster\":false}");
     }
 
     @Test

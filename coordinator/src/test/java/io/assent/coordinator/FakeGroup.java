@@ -198,7 +198,7 @@ final class FakeGroup implements Group {
         caughtUp = false;
     }
 
-    void apply(LogRecord record, long term) {
+    synchronized void apply(LogRecord record, long term) {
         state.apply(record, term);
     }
 
@@ -404,7 +404,10 @@ final class FakeGroup implements Group {
     private final class FakeLog implements Log {
         @Override
         public void append(BatchId id, long term, List<LogRecord> batch) {
-            throw new UnsupportedOperationException("Nothing is written in these tests");
+            if (!batch.stream().allMatch(LogRecord.OfCluster.class::isInstance)) {
+                throw new UnsupportedOperationException("Only changes of the cluster are written in these tests");
+            }
+            batch.forEach(record -> apply(record, term));
         }
 
         @Override

@@ -79,6 +79,14 @@ class RouteAccessTest {
             Map.entry("GET /v1/cluster", EVERY_CLIENT),
             Map.entry("PATCH /v1/cluster", "OPERATOR"),
             Map.entry("GET /v1/cluster/slots", EVERY_CLIENT),
+            Map.entry("GET /v1/cluster/layout", "OPERATOR VIEWER"),
+            Map.entry("POST /v1/cluster/nodes", "NODE"),
+            Map.entry("DELETE /v1/cluster/nodes/{id}", "OPERATOR"),
+            Map.entry("POST /v1/cluster/nodes/{id}/drain", "OPERATOR"),
+            Map.entry("DELETE /v1/cluster/nodes/{id}/drain", "OPERATOR"),
+            Map.entry("GET /v1/cluster/catalog", "NODE"),
+            Map.entry("POST /v1/cluster/catalog", "NODE"),
+            Map.entry("POST /v1/cluster/keys", "NODE"),
             Map.entry("GET /v1/keys", OPEN),
             Map.entry("POST /v1/cluster/groups/{group}/snapshot", "OPERATOR"),
             Map.entry("POST /v1/cluster/groups/{group}/leader", "OPERATOR"),
@@ -198,6 +206,9 @@ class RouteAccessTest {
         String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}|\\*\\*", "x");
         if (route.startsWith("PATCH")) {
             return List.of(api.patch(path, "{}", headers));
+        }
+        if (route.startsWith("DELETE")) {
+            return List.of(api.delete(path, headers));
         }
         return route.startsWith("GET")
                 // A filter that there is not: who may ask is refused all the same, or an answer would never end.

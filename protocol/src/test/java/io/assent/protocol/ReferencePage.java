@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 public final class ReferencePage {
 
     private static final Pattern HEADING = Pattern.compile("#+ .+");
-    private static final Pattern ROUTE = Pattern.compile("`(GET|POST|PATCH) /\\S+`");
+    private static final Pattern ROUTE = Pattern.compile("`(GET|POST|PATCH|DELETE) /\\S+`");
 
     private final List<Row> rows = new ArrayList<>();
 

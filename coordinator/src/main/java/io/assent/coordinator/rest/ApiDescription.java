@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.EventsView;
+import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionsView;
@@ -54,7 +55,7 @@ class ApiDescription {
 
     /** The response types that appear in no controller signature. */
     private static final List<Class<?>> EXTRA_RESPONSE_TYPES = List.of(
-            BatchAnswer.class, ConfirmationView.class, EventsView.class, LiveEventView.class, TransactionsView.class);
+            BatchAnswer.class, ConfirmationView.class, EventsView.class, LayoutView.class, LiveEventView.class, TransactionsView.class);
 
     @Bean
     OpenAPI openApi() {
@@ -99,9 +100,10 @@ class ApiDescription {
 
     private static Operation complete(JsonNode text, Operation generated, Components components) {
         Operation operation = Json31.mapper().convertValue(text, Operation.class);
-        List<Parameter> parameters = Stream.concat(
-                        parameters(generated).filter(one -> one.getIn().equals("path")), parameters(operation))
-                .toList();
+        List<String> listed = parameters(operation).map(Parameter::getName).toList();
+        Stream<Parameter> derived =
+                parameters(generated).filter(one -> one.getIn().equals("path") && !listed.contains(one.getName()));
+        List<Parameter> parameters = Stream.concat(derived, parameters(operation)).toList();
         parameters.forEach(parameter -> describe(parameter, components));
         operation
                 .parameters(parameters.isEmpty() ? null : parameters)
@@ -119,7 +121,7 @@ class ApiDescription {
     }
 
     private static void describe(Parameter parameter, Components components) {
-        if (parameter.getName().equals("id")) {
+        if (parameter.getName().equals("id") && parameter.getDescription() == null) {
             parameter
                     .description("The transaction ID returned by the begin request")
                     .example(EXAMPLE_ID);

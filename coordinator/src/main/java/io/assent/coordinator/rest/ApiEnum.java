@@ -59,6 +59,7 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
             define(List.of("linearizable", "bounded", "local"), "Consistency", "?consistency"),
             define(List.of("accept", "ignore"), "HandedOverVotes", "ClusterView.handedOverVotes"),
             define(List.of("UP", "DOWN", "UNKNOWN"), "NodeState", "ClusterNode.state"),
+            define(List.of("ACTIVE", "DRAINING", "DRAINED", "REMOVING"), "MembershipState", "LayoutNode.state"),
             define(List.of("LEADER", "FOLLOWER", "CANDIDATE", "UNKNOWN"), "ReplicaRole", "ClusterReplica.role"),
             define(List.of("UP", "SLOW", "DOWN", "UNKNOWN"), "EndpointState", "ParticipantsEndpoint.state"),
             define(List.of("CLOSED", "HALF_OPEN", "OPEN"), "BreakerState", "ParticipantsEndpoint.breaker"),

@@ -18,6 +18,7 @@ import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.HttpMessageNotReadableException;
 import org.springframework.web.ErrorResponse;
+import org.springframework.web.method.annotation.MethodArgumentTypeMismatchException;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -60,6 +61,7 @@ final class ProblemResponses {
             case HttpMessageNotReadableException e ->
                 create(UnreadableBody.explain(e.getCause()), new HttpHeaders(), path);
             case JacksonException e -> create(UnreadableBody.explain(e), new HttpHeaders(), path);
+            case MethodArgumentTypeMismatchException e -> create(invalidParameter(e), new HttpHeaders(), path);
             case NoLeaderException e -> noLeader(e, method.equals("GET"), path);
             case RetainedFacts.UnavailableException e ->
                 create(
@@ -74,6 +76,11 @@ final class ProblemResponses {
                 yield blank(HttpStatus.INTERNAL_SERVER_ERROR.value(), new HttpHeaders(), path);
             }
         };
+    }
+
+    private static Problem invalidParameter(MethodArgumentTypeMismatchException e) {
+        String expected = e.getRequiredType() == boolean.class ? "true or false" : "a whole number";
+        return RefusedRequestException.ofField(e.getName(), "must be " + expected).problem();
     }
 
     private static ResponseEntity<ProblemView> noLeader(NoLeaderException e, boolean read, String path) {
