@@ -38,7 +38,10 @@ class RestApiReferenceTest {
     /** The routes between coordinators, which the OpenAPI document omits. */
     private static final Set<String> INTERNAL_ROUTES = Set.of(
             "POST /v1/cluster/members",
-            "POST /v1/cluster/version", "GET /v1/cluster/catalog", "POST /v1/cluster/catalog", "POST /v1/cluster/keys",
+            "POST /v1/cluster/version",
+            "GET /v1/cluster/catalog",
+            "POST /v1/cluster/catalog",
+            "POST /v1/cluster/keys",
             "GET /v1/acceptor",
             "POST /v1/acceptor/relays",
             "POST /v1/acceptor/promises",
@@ -111,7 +114,8 @@ class RestApiReferenceTest {
 
         assertThat(PAGE.names("header"))
                 .contains(
-                        Headers.FORWARDED, Headers.GROUP,
+                        Headers.FORWARDED,
+                        Headers.GROUP,
                         Headers.LEADER,
                         Headers.CALLER,
                         Headers.CONSISTENCY,

@@ -55,7 +55,12 @@ class ApiDescription {
 
     /** The response types that appear in no controller signature. */
     private static final List<Class<?>> EXTRA_RESPONSE_TYPES = List.of(
-            BatchAnswer.class, ConfirmationView.class, EventsView.class, LayoutView.class, LiveEventView.class, TransactionsView.class);
+            BatchAnswer.class,
+            ConfirmationView.class,
+            EventsView.class,
+            LayoutView.class,
+            LiveEventView.class,
+            TransactionsView.class);
 
     @Bean
     OpenAPI openApi() {
@@ -103,7 +108,8 @@ class ApiDescription {
         List<String> listed = parameters(operation).map(Parameter::getName).toList();
         Stream<Parameter> derived =
                 parameters(generated).filter(one -> one.getIn().equals("path") && !listed.contains(one.getName()));
-        List<Parameter> parameters = Stream.concat(derived, parameters(operation)).toList();
+        List<Parameter> parameters =
+                Stream.concat(derived, parameters(operation)).toList();
         parameters.forEach(parameter -> describe(parameter, components));
         operation
                 .parameters(parameters.isEmpty() ? null : parameters)

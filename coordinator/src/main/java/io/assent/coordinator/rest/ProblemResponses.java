@@ -80,7 +80,8 @@ final class ProblemResponses {
 
     private static Problem invalidParameter(MethodArgumentTypeMismatchException e) {
         String expected = e.getRequiredType() == boolean.class ? "true or false" : "a whole number";
-        return RefusedRequestException.ofField(e.getName(), "must be " + expected).problem();
+        return RefusedRequestException.ofField(e.getName(), "must be " + expected)
+                .problem();
     }
 
     private static ResponseEntity<ProblemView> noLeader(NoLeaderException e, boolean read, String path) {
