@@ -47,11 +47,15 @@ record CommandLine(Settings settings, List<String> stageNames) {
     /** The stage that measures a full store. It starts its own coordinators. */
     static final String RETENTION = "retention";
 
+    /** The stage that adds and removes nodes and groups under load. It starts its own coordinators. */
+    static final String SCALING = "scaling";
+
     /** The name of the stage that compares protocols. */
     private static final String PROTOCOLS = "protocols";
 
     /** Stages that run only when they are named. */
-    private static final List<String> ONLY_WHEN_NAMED = List.of(PROTOCOLS, GROWTH, DATABASES, PEERS, RETENTION);
+    private static final List<String> ONLY_WHEN_NAMED =
+            List.of(PROTOCOLS, GROWTH, DATABASES, PEERS, RETENTION, SCALING);
 
     private static final String PREFIX = "load";
 
@@ -70,6 +74,10 @@ record CommandLine(Settings settings, List<String> stageNames) {
             Map.entry("finished", "50000"),
             Map.entry("keys", "1000000"),
             Map.entry("in-doubt", "10000"));
+
+    /** The defaults of the scaling stage. The optimizing compilers of four new JVMs would saturate a small machine. */
+    private static final Map<String, String> SCALING_DEFAULTS =
+            Map.of("jvm", "-Xms256m,-Xmx512m,-XX:TieredStopAtLevel=1", "warm-up", "10s", "window", "8s");
 
     CommandLine {
         stageNames = List.copyOf(stageNames);
@@ -103,6 +111,7 @@ record CommandLine(Settings settings, List<String> stageNames) {
         known.add(DATABASES);
         known.add(PEERS);
         known.add(RETENTION);
+        known.add(SCALING);
         for (String stageName : stageNames) {
             if (!known.contains(stageName)) {
                 throw new IllegalArgumentException(
@@ -120,6 +129,9 @@ record CommandLine(Settings settings, List<String> stageNames) {
         }
         if (line.getNonOptionArgs().equals(List.of(DATABASES))) {
             options.put(PREFIX + ".nodes", "1");
+        }
+        if (line.getNonOptionArgs().equals(List.of(SCALING))) {
+            SCALING_DEFAULTS.forEach((name, value) -> options.putIfAbsent(PREFIX + "." + name, value));
         }
         for (String name : line.getOptionNames()) {
             String value = String.join(",", Objects.requireNonNullElse(line.getOptionValues(name), List.of()));
@@ -156,6 +168,9 @@ record CommandLine(Settings settings, List<String> stageNames) {
         }
         if (stageNames.equals(List.of(RETENTION))) {
             return Report.Marks.RETENTION;
+        }
+        if (stageNames.equals(List.of(SCALING))) {
+            return Report.Marks.SCALING;
         }
         if (stageNames.equals(List.of(PEERS))) {
             return Report.Marks.PEERS;

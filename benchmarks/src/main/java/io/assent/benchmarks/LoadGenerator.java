@@ -6,6 +6,7 @@ import io.assent.benchmarks.report.Machine;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.retention.RetentionStage;
+import io.assent.benchmarks.scaling.ScalingStage;
 import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.DatabaseStage;
 import io.assent.benchmarks.stage.PeerStage;
@@ -83,6 +84,9 @@ public final class LoadGenerator {
             }
             if (line.wants(CommandLine.RETENTION)) {
                 new RetentionStage(settings, pinning, directory).run(report);
+            }
+            if (line.wants(CommandLine.SCALING)) {
+                new ScalingStage(settings, pinning, directory).run(report);
             }
             if (line.wants(CommandLine.PEERS)) {
                 new PeerStage(settings, pinning, directory).run(report);

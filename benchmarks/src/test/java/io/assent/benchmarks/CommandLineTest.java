@@ -58,6 +58,19 @@ class CommandLineTest {
     }
 
     @Test
+    void scaling_runs_only_when_named_and_starts_its_own_coordinators() {
+        CommandLine line = CommandLine.parse("scaling");
+
+        assertThat(line.stages()).isEmpty();
+        assertThat(line.wants(CommandLine.SCALING)).isTrue();
+        assertThat(line.marks()).isEqualTo(Report.Marks.SCALING);
+        assertThat(line.settings().jvm()).contains("-XX:TieredStopAtLevel=1");
+        assertThat(CommandLine.parse("scaling", "--jvm=-Xmx1g").settings().jvm())
+                .containsExactly("-Xmx1g");
+        assertThat(CommandLine.parse().wants(CommandLine.SCALING)).isFalse();
+    }
+
+    @Test
     void databases_are_measured_with_one_coordinator_unless_it_is_said_otherwise() {
         CommandLine line = CommandLine.parse("databases", "--engines=postgres");
 

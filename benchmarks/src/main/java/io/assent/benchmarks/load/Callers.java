@@ -6,17 +6,17 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Runs a fixed number of calls concurrently. */
-final class Callers {
+public final class Callers {
 
     private Callers() {}
 
     /** A call that receives its zero-based index. */
-    interface Call {
+    public interface Call {
         void make(long number) throws IOException;
     }
 
     /** Runs the calls and waits for all of them. A failed call is only logged. */
-    static void each(long count, int callers, Call call) {
+    public static void each(long count, int callers, Call call) {
         AtomicLong numbers = new AtomicLong();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < callers; i++) {

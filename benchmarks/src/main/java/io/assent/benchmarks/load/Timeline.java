@@ -1,8 +1,10 @@
 package io.assent.benchmarks.load;
 
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
 
 /** A thread-safe collection of event times, as {@link System#nanoTime} values. */
 public final class Timeline {
@@ -46,5 +48,21 @@ public final class Timeline {
             previous = moment;
         }
         return longest;
+    }
+
+    /**
+     * Returns the longest gap that overlaps the window, in nanoseconds and including its parts outside the window. The
+     * time before the first event is no gap. The time after the last one counts up to the end of the window.
+     *
+     * @return the gap, or empty if there is no event up to the end of the window
+     */
+    public OptionalLong longestGapTouching(long from, long to) {
+        long length = to - from;
+        long[] all =
+                moments.stream().mapToLong(moment -> moment - from).sorted().toArray();
+        return IntStream.range(0, all.length)
+                .filter(i -> all[i] <= length && (i + 1 == all.length || all[i + 1] > 0))
+                .mapToLong(i -> (i + 1 == all.length ? length : all[i + 1]) - all[i])
+                .max();
     }
 }

@@ -23,10 +23,10 @@ public final class NoOpReplies {
     /**
      * The response to a batch.
      *
-     * @param messages the number of messages in the batch
+     * @param messages the messages in the batch
      * @param body the JSON response body
      */
-    public record BatchResponse(int messages, String body) {}
+    public record BatchResponse(List<MessageForm> messages, String body) {}
 
     /**
      * Returns the response to a JSON batch.
@@ -37,7 +37,7 @@ public final class NoOpReplies {
         List<MessageForm> messages = messages(batch);
         ReplyBatch replies = new ReplyBatch(
                 messages.stream().map(message -> to(message, false)).toList());
-        return new BatchResponse(messages.size(), JSON.writeValueAsString(replies));
+        return new BatchResponse(messages, JSON.writeValueAsString(replies));
     }
 
     static List<MessageForm> messages(String batch) {

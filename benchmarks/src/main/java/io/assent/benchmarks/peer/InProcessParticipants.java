@@ -1,6 +1,7 @@
 package io.assent.benchmarks.peer;
 
 import io.assent.benchmarks.participant.NoOpReplies;
+import io.assent.protocol.message.MessageForm;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /**
  * No-op participants in this process. One minimal server handles both Assent's protocol and REST-AT, so that both
@@ -25,9 +27,16 @@ public final class InProcessParticipants implements AutoCloseable {
     private final ServerSocket server = new ServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
     private final ExecutorService connections = Executors.newVirtualThreadPerTaskExecutor();
     private final LongAdder messages = new LongAdder();
+    private final Consumer<MessageForm> observer;
 
     /** Starts the server on an ephemeral loopback port. */
     public InProcessParticipants() throws IOException {
+        this(message -> {});
+    }
+
+    /** Starts a server that passes each of Assent's messages to an observer before it replies, on any thread. */
+    public InProcessParticipants(Consumer<MessageForm> observer) throws IOException {
+        this.observer = observer;
         connections.execute(this::accept);
     }
 
@@ -70,7 +79,8 @@ public final class InProcessParticipants implements AutoCloseable {
     private byte[] respondTo(HttpRequest request) {
         if (request.method().equals("POST")) {
             NoOpReplies.BatchResponse batchResponse = NoOpReplies.to(request.body());
-            messages.add(batchResponse.messages());
+            messages.add(batchResponse.messages().size());
+            batchResponse.messages().forEach(observer);
             return response("application/json", batchResponse.body());
         }
         messages.increment();

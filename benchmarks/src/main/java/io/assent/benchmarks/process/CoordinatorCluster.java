@@ -8,23 +8,27 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Coordinator processes that form one cluster, with one group. */
+/** Coordinator processes that form one cluster. The methods about the leader and the log refer to group 0. */
 public final class CoordinatorCluster implements AutoCloseable {
 
     private static final Duration ELECTION = Duration.ofMinutes(1);
 
     private final ClusterSettings settings;
     private final Control control;
+    private final Path directory;
     private final List<CoordinatorNode> nodes;
 
     private CoordinatorCluster(ClusterSettings settings, Control control, Path directory) {
         this.settings = settings;
         this.control = control;
+        this.directory = directory;
         this.nodes = IntStream.rangeClosed(1, settings.nodes())
                 .mapToObj(n -> new CoordinatorNode("n" + n, directory))
-                .toList();
+                .collect(Collectors.toCollection(CopyOnWriteArrayList::new));
         nodes.forEach(node -> node.configure(settings, nodes));
     }
 
@@ -49,14 +53,30 @@ public final class CoordinatorCluster implements AutoCloseable {
         }
     }
 
+    /** Starts a node that joins the cluster, without waiting for it. */
+    public void addNode() {
+        CoordinatorNode node = new CoordinatorNode("n" + (nodes.size() + 1), directory);
+        node.configureToJoin(settings, runningUrls().getFirst());
+        nodes.add(node);
+        node.start();
+    }
+
     /** All nodes, in the order of their ids. */
     public List<CoordinatorNode> nodes() {
-        return nodes;
+        return List.copyOf(nodes);
     }
 
     /** Base URLs of all nodes. */
     public List<URI> urls() {
         return nodes.stream().map(CoordinatorNode::url).toList();
+    }
+
+    /** Base URLs of the nodes whose process is running. */
+    public List<URI> runningUrls() {
+        return nodes.stream()
+                .filter(CoordinatorNode::isRunning)
+                .map(CoordinatorNode::url)
+                .toList();
     }
 
     /** Waits until a node reports that it is the leader, and returns that node. */

@@ -42,17 +42,33 @@ public final class CoordinatorNode implements AutoCloseable {
 
     /** Builds the command line. The list of nodes must include this node. */
     void configure(ClusterSettings settings, List<CoordinatorNode> nodes) {
-        List<String> arguments = new ArrayList<>(List.of(
-                "--server.address=" + HOST,
-                "--server.port=" + restPort,
-                "--assent.node.id=" + id,
-                "--assent.node.data-dir=" + directory.resolve(id)));
+        List<String> arguments = new ArrayList<>();
         for (int i = 0; nodes.size() > 1 && i < nodes.size(); i++) {
             String name = "--assent.cluster.nodes[" + i + "].";
             arguments.add(name + "id=" + nodes.get(i).id());
             arguments.add(name + "url=" + nodes.get(i).url());
             arguments.add(name + "raft=" + HOST + ":" + nodes.get(i).raftPort);
         }
+        createProcess(settings, arguments);
+    }
+
+    /** Builds the command line of a node that joins a running cluster through the given URL. */
+    void configureToJoin(ClusterSettings settings, URI member) {
+        createProcess(
+                settings,
+                List.of(
+                        "--assent.node.url=" + url(),
+                        "--assent.node.raft=" + HOST + ":" + raftPort,
+                        "--assent.cluster.join=" + member));
+    }
+
+    private void createProcess(ClusterSettings settings, List<String> clusterArguments) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "--server.address=" + HOST,
+                "--server.port=" + restPort,
+                "--assent.node.id=" + id,
+                "--assent.node.data-dir=" + directory.resolve(id)));
+        arguments.addAll(clusterArguments);
         arguments.addAll(settings.arguments());
         process = new ChildProcess(
                 id,

@@ -21,7 +21,9 @@ public final class Report {
         /** The comparison with other coordinators. */
         PEERS("peers"),
         /** A full store. */
-        RETENTION("retention");
+        RETENTION("retention"),
+        /** Planned changes of the cluster. */
+        SCALING("scaling");
 
         private final String name;
 

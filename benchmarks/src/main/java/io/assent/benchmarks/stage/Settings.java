@@ -30,7 +30,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param rounds the number of rounds for each caller count; the median round is reported
  * @param rates the arrival rates for latency measurements, as percentages of the peak throughput
  * @param kills the number of times to kill the leader
- * @param steady how long the load runs before and after a kill
+ * @param steady how long the load runs before and after a kill, and after a planned change of the cluster
  * @param open the number of transactions to keep open
  * @param finished the number of finished transactions before a restart
  * @param keys the number of idempotency keys in the full store

@@ -47,4 +47,18 @@ class TimelineTest {
         assertThat(of(begin + 5, begin + 90).longestGap(begin, begin + 100)).isEqualTo(85);
         assertThat(of(begin + 5, begin + 90).countBetween(begin, begin + 100)).isEqualTo(2);
     }
+
+    @Test
+    void a_gap_that_crosses_the_edge_of_a_window_counts_in_full() {
+        Timeline events = new Timeline();
+        for (long moment : new long[] {100, 900, 910, 950, 960, 1_060}) {
+            events.add(moment);
+        }
+
+        assertThat(events.longestGapTouching(890, 920)).hasValue(800);
+        assertThat(events.longestGapTouching(905, 955)).hasValue(40);
+        assertThat(events.longestGapTouching(905, 970)).hasValue(100);
+        assertThat(events.longestGapTouching(2_000, 3_000)).hasValue(1_940);
+        assertThat(events.longestGapTouching(0, 50)).isEmpty();
+    }
 }

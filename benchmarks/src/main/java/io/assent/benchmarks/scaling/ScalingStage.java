@@ -1,0 +1,155 @@
+package io.assent.benchmarks.scaling;
+
+import io.assent.benchmarks.load.Timeline;
+import io.assent.benchmarks.peer.InProcessParticipants;
+import io.assent.benchmarks.process.ClusterSettings;
+import io.assent.benchmarks.process.Control;
+import io.assent.benchmarks.process.CoordinatorCluster;
+import io.assent.benchmarks.process.Pinning;
+import io.assent.benchmarks.report.Limit;
+import io.assent.benchmarks.report.Report;
+import io.assent.benchmarks.report.Table;
+import io.assent.benchmarks.scaling.MixedLoad.Result;
+import io.assent.benchmarks.scaling.PlannedChanges.Period;
+import io.assent.benchmarks.stage.OutcomeCheck;
+import io.assent.benchmarks.stage.Settings;
+import io.assent.launcher.Polling;
+import io.assent.protocol.Member;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.Protocol;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Changes a cluster under a steady load, and measures pauses, aborts and lost transactions. */
+public final class ScalingStage {
+
+    private static final int NODES = 3;
+    private static final int GROUPS = 2;
+    private static final List<String> BRANCHES = List.of("bank-0", "bank-1");
+    private static final int PROBLEMS_SHOWN = 10;
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Limit PAUSE = Limit.atMost(1, " s");
+
+    private final Settings settings;
+    private final Pinning pinning;
+    private final Path directory;
+    private final Control control = new Control();
+    private final OutcomeAudit audit = new OutcomeAudit(BRANCHES);
+
+    public ScalingStage(Settings settings, Pinning pinning, Path directory) {
+        this.settings = settings;
+        this.pinning = pinning;
+        this.directory = directory;
+    }
+
+    /** Runs the measurements and adds them to the report. */
+    public void run(Report report) throws IOException {
+        report.progress("starting " + NODES + " coordinators");
+        ClusterSettings coordinators = new ClusterSettings(
+                        settings.jar(), NODES, settings.jvm(), settings.argument(), pinning)
+                .and("--assent.cluster.groups=" + GROUPS);
+        Path data = Files.createDirectories(directory.resolve("scaling"));
+        try (InProcessParticipants participants = new InProcessParticipants(audit::recordMessage);
+                CoordinatorCluster cluster = CoordinatorCluster.start(coordinators, control, data)) {
+            MixedLoad load = new MixedLoad(cluster.urls(), members(participants.base()), 2 * GROUPS, audit);
+            PlannedChanges changes = new PlannedChanges(cluster, control, report);
+            try (load) {
+                load.start();
+                Polling.pause(settings.warmUp());
+                changes.run(2 * GROUPS, settings.window(), settings.steady());
+            }
+            reportPeriods(changes.periods(), load, report);
+            verify(cluster, load, report);
+        }
+        ReplicaMoves.measure(report);
+    }
+
+    private static List<Member> members(URI base) {
+        return BRANCHES.stream()
+                .map(id ->
+                        new Member(id, base.resolve(id).toString(), null, MixedLoad.PROTOCOLS, false, null, null, null))
+                .toList();
+    }
+
+    private static void reportPeriods(List<Period> periods, MixedLoad load, Report report) {
+        Table table = new Table(
+                "period",
+                "duration, s",
+                "longest time without a commit, by group, s",
+                "slowest transaction, s",
+                "transactions",
+                "aborted: 2PC / 3PC / Paxos Commit",
+                "cores used by coordinators");
+        for (Period period : periods) {
+            List<Double> pauses = pauses(load.commits().values().stream(), period);
+            List<Result> results = load.results().stream()
+                    .filter(result -> result.ended() - period.from() >= 0 && result.ended() - period.to() < 0)
+                    .toList();
+            long slowest = results.stream()
+                    .mapToLong(result -> result.ended() - result.began())
+                    .max()
+                    .orElse(0);
+            table.row(
+                    period.name(),
+                    (period.completed() - period.from()) / 1e9,
+                    pauses.stream().map(Table::number).collect(Collectors.joining(" / ")),
+                    slowest / 1e9,
+                    results.size(),
+                    MixedLoad.PROTOCOLS.stream()
+                            .map(protocol -> Long.toString(countAborted(results, protocol)))
+                            .collect(Collectors.joining(" / ")),
+                    period.cores());
+            if (period.change()) {
+                double longest = pauses.stream().max(Double::compare).orElse(Double.NaN);
+                long aborted = countAborted(results, Protocol.TWO_PHASE) + countAborted(results, Protocol.THREE_PHASE);
+                report.target("scaling", period.name() + ": longest pause of a group", PAUSE, longest);
+                report.requireZero("scaling", period.name() + ": aborted under 2PC and 3PC", aborted);
+            }
+        }
+        report.section("Planned changes at " + MixedLoad.RATE + " transactions per second", table);
+    }
+
+    /** Returns the longest pause in seconds of each group that had committed by the end of the period. */
+    private static List<Double> pauses(Stream<Timeline> groups, Period period) {
+        return groups.flatMapToLong(commits -> commits.longestGapTouching(period.from(), period.to()).stream())
+                .mapToObj(nanos -> nanos / 1e9)
+                .toList();
+    }
+
+    private static long countAborted(List<Result> results, Protocol protocol) {
+        return results.stream()
+                .filter(result -> result.protocol() == protocol && result.outcome() == Outcome.ABORTED)
+                .count();
+    }
+
+    private void verify(CoordinatorCluster cluster, MixedLoad load, Report report) {
+        report.progress("verifying outcomes and keys");
+        load.repeatAllKeys();
+        // A commit may be reported before every branch has received it.
+        Polling.within(DELIVERY_TIMEOUT, () -> audit.countSplit() == 0);
+        OutcomeCheck check = new OutcomeCheck(control, cluster.runningUrls());
+        long lost = 0;
+        for (String branch : BRANCHES) {
+            for (Outcome outcome : List.of(Outcome.COMMITTED, Outcome.ABORTED)) {
+                lost += check.otherThan(outcome.name(), audit.reportedAs(outcome), branch);
+            }
+        }
+        List<Result> results = load.results();
+        long failed =
+                results.stream().filter(result -> result.outcome() == null).count();
+        long split = audit.countSplit();
+        report.paragraph("Of " + results.size() + " transactions, " + failed + " ended without an outcome and " + split
+                + " were split. Lookups returned another outcome for " + lost + " branches. Of " + load.repeats()
+                + " repeated begin requests, " + load.unconfirmedRepeats() + " did not return their transaction.");
+        report.requireZero("scaling", "transactions without an outcome", failed);
+        report.requireZero("scaling", "transactions lost or split", lost + split);
+        report.requireZero("scaling", "repeated keys without their transaction", load.unconfirmedRepeats());
+        load.problems().stream().limit(PROBLEMS_SHOWN).forEach(report::failedRequests);
+    }
+}
