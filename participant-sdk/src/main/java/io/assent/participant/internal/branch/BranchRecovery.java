@@ -155,11 +155,8 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
             }
         }
         foreign.retainAll(now.transactions());
-        // No branch is reported as foreign while no coordinator responds.
-        if (before != null && !unknown.isEmpty() && incarnations.refresh()) {
-            unknown.stream()
-                    .filter(transaction -> !incarnations.isKnown(transaction))
-                    .forEach(transaction -> reportForeign(transaction, before.time()));
+        if (before != null && !unknown.isEmpty()) {
+            incarnations.foreignAmong(unknown).forEach(transaction -> reportForeign(transaction, before.time()));
         }
     }
 

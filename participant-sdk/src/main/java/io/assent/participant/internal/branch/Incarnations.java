@@ -6,6 +6,8 @@ import io.assent.participant.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,11 +65,30 @@ public final class Incarnations {
     }
 
     /**
+     * Returns the transactions that the participant's own coordinators have certainly not begun. There is no certainty
+     * while no coordinator responds, or while the responding one lacks the incarnation of the transaction's group.
+     */
+    List<TransactionId> foreignAmong(List<TransactionId> transactions) {
+        return refresh()
+                .map(groups -> transactions.stream()
+                        .filter(transaction -> groups.stream()
+                                .filter(group -> group.id() == transaction.group())
+                                .allMatch(group -> isOfAnotherIncarnation(transaction, group)))
+                        .filter(transaction -> !ledger.knows(transaction))
+                        .toList())
+                .orElse(List.of());
+    }
+
+    private static boolean isOfAnotherIncarnation(TransactionId transaction, ClusterView.Group group) {
+        return group.incarnation() != null && !transaction.incarnationText().equals(group.incarnation());
+    }
+
+    /**
      * Fetches the coordinators' groups and persists their incarnations.
      *
-     * @return whether a coordinator responded
+     * @return the groups, or empty if no coordinator responded
      */
-    boolean refresh() {
+    Optional<List<ClusterView.Group>> refresh() {
         try {
             ClusterView cluster = coordinators.cluster(Deadline.in(REFRESH_TIMEOUT));
             for (ClusterView.Group group : cluster.groups()) {
@@ -75,10 +96,10 @@ public final class Incarnations {
                     ledger.learn(group.incarnation());
                 }
             }
-            return true;
+            return Optional.of(cluster.groups());
         } catch (RuntimeException e) {
             LOG.info("Failed to fetch the cluster's groups from the coordinators: {}", e.getMessage());
-            return false;
+            return Optional.empty();
         }
     }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -36,11 +37,13 @@ class ForeignBranchTest {
         });
         Ledger ledger = stub(Ledger.class, "", () -> false);
         AtomicBoolean away = new AtomicBoolean(true);
+        AtomicReference<List<ClusterView.Group>> groups =
+                new AtomicReference<>(List.of(new ClusterView.Group(transaction.group(), null, null, 0, List.of())));
         CoordinatorClient coordinators = stub(CoordinatorClient.class, "", () -> {
             if (away.get()) {
                 throw new CoordinatorUnavailableException("nobody answers", null);
             }
-            return new ClusterView(List.of(), List.of(), "accept");
+            return new ClusterView(List.of(), groups.get(), "accept");
         });
         NoticeCounters notices = new NoticeCounters("bank-a");
         Branches branches =
@@ -59,6 +62,12 @@ class ForeignBranchTest {
                     .as("told while nobody says whose it is")
                     .isZero();
             away.set(false);
+            int whileAway = listings.get();
+            await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > whileAway + 5);
+            assertThat(notices.count(Notice.FOREIGN_IN_DOUBT))
+                    .as("while the incarnation of the transaction's group is unknown")
+                    .isZero();
+            groups.set(List.of(new ClusterView.Group(transaction.group(), "0000000000000001", "n1", 1, List.of())));
             int before = listings.get();
             await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > before + 5);
         } finally {
