@@ -67,6 +67,7 @@ final class AssentHealth implements HealthIndicator {
         if (contact.lastError() != null) {
             health.withDetail("trouble", contact.lastError());
         }
+        coordinators.configurationWarning().ifPresent(warning -> health.withDetail("configuration", warning));
         oldestInDoubt.get().ifPresent(age -> health.withDetail("oldestInDoubt", age.toString()));
         return health.build();
     }

@@ -1,26 +1,21 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.PropagationInterceptor;
 import io.assent.participant.internal.http.Propagator;
 import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.participant.internal.http.TransactionFilter;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
-import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.servlet.filter.OrderedFilter;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
-import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -36,8 +31,6 @@ public final class InitiatorAutoConfiguration {
 
     /** Just after Spring Security, so that a request that it rejects does not affect any transaction. */
     static final int FILTER_ORDER = OrderedFilter.REQUEST_WRAPPER_FILTER_MAX_ORDER - 50;
-
-    private static final Logger LOG = LoggerFactory.getLogger(InitiatorAutoConfiguration.class);
 
     @Bean
     ServiceSecurity assentServiceSecurity(InitiatorProperties properties, ObjectProvider<SslBundles> bundles) {
@@ -83,17 +76,9 @@ public final class InitiatorAutoConfiguration {
         return new PropagationInterceptor(propagator);
     }
 
-    /** Fetches the cluster's nodes and settings in the background after startup. A failure is harmless. */
     @Bean
-    ApplicationListener<ApplicationReadyEvent> assentClusterAtStart(
-            CoordinatorClient coordinators, InitiatorProperties properties) {
-        return event -> Thread.ofVirtual().name("assent-cluster").start(() -> {
-            try {
-                coordinators.cluster(Deadline.in(properties.initiator().requestTimeout()));
-            } catch (RuntimeException e) {
-                LOG.info("No coordinator is available yet: {}", e.getMessage());
-            }
-        });
+    ClusterRefresh assentClusterRefresh(CoordinatorClient coordinators, InitiatorProperties properties) {
+        return new ClusterRefresh(coordinators, properties.initiator().requestTimeout(), ClusterRefresh.INTERVAL);
     }
 
     /** Registers the filter that reads transaction headers from requests and writes them to responses. */

@@ -31,6 +31,7 @@ import org.mockito.AdditionalAnswers;
 import org.mockito.Mockito;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
@@ -133,6 +134,33 @@ class AssentHealthTest {
 
         isLedBy("\"n1\"");
         await().untilAsserted(() -> assertThat(health.health().getStatus()).isEqualTo(Status.UP));
+    }
+
+    @Test
+    void anIdleServiceDiscoversNodesAndReportsThatNoConfiguredOneResponds() {
+        String discovered = server.baseUrl() + "/new";
+        String cluster = "{\"nodes\":[{\"id\":\"n2\",\"url\":\"" + discovered + "\",\"state\":\"UP\"}],\"groups\":[]}";
+        server.stubFor(get("/new/v1/cluster").willReturn(okJson(cluster)));
+        isLedBy("\"n1\"");
+        RestCoordinatorClient client = client();
+        AssentHealth health = health(client, A_DAY);
+
+        try (ClusterRefresh refresh = new ClusterRefresh(client, A_DAY, Duration.ofMillis(10))) {
+            refresh.onApplicationEvent(Mockito.mock(ApplicationReadyEvent.class));
+            await().until(() -> client.contact().lastSuccess() != null);
+            server.stubFor(get("/v1/cluster").willReturn(okJson(cluster)));
+            await().until(() -> client.nodes().contains(URI.create(discovered)));
+            assertThat(health.health().getDetails()).doesNotContainKey("configuration");
+
+            server.stubFor(get("/v1/cluster").willReturn(aResponse().withStatus(502)));
+            await().untilAsserted(() -> assertThat(health.health().getDetails().get("configuration"))
+                    .asString()
+                    .contains("assent.coordinators=" + discovered));
+            assertThat(health.health().getStatus()).isEqualTo(Status.UP);
+
+            server.stubFor(get("/v1/cluster").willReturn(okJson(cluster)));
+            await().untilAsserted(() -> assertThat(health.health().getDetails()).doesNotContainKey("configuration"));
+        }
     }
 
     private ApplicationContextRunner application() {

@@ -90,10 +90,11 @@ final class CoordinatorRetry<T> implements Retryable<T> {
             }
             try {
                 T response = request.apply(coordinator);
+                coordinators.recordReachable(coordinator, true);
                 coordinators.recordSuccess();
                 return response;
             } catch (NoResponseException e) {
-
+                coordinators.recordReachable(coordinator, !e.isUnreachable());
                 anyReachable |= !e.isUnreachable();
                 pending |= e.isPending();
                 last = e;

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.Deadline;
+import io.assent.protocol.api.ClusterView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,6 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Tracks the known coordinators and the order in which to try them.
@@ -26,9 +29,11 @@ final class Coordinators {
     static final int KEYED = -2;
 
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
+    private static final Pattern HTTP = Pattern.compile("(?i)https?");
 
     private final List<URI> configured;
     private final Map<Integer, URI> leaders = new ConcurrentHashMap<>();
+    private final Set<URI> unreachable = ConcurrentHashMap.newKeySet();
     private final AtomicInteger rotation = new AtomicInteger();
     private volatile Set<URI> published = Set.of();
     private volatile Deadline nextRefresh = Deadline.in(Duration.ZERO);
@@ -54,7 +59,10 @@ final class Coordinators {
         return all;
     }
 
-    /** Returns all coordinators, with the group's last known leader first and the others in round-robin order. */
+    /**
+     * Returns all coordinators: the group's last known leader, the configured ones in round-robin order, and the
+     * discovered ones. Unreachable ones other than the leader come last, because their connect timeouts could use up a request's deadline.
+     */
     List<URI> inOrder(int group) {
         Set<URI> order = new LinkedHashSet<>();
         URI leader = leaders.get(group);
@@ -65,17 +73,35 @@ final class Coordinators {
         order.addAll(configured.subList(first, configured.size()));
         order.addAll(configured.subList(0, first));
         order.addAll(published);
+        for (URI coordinator : unreachable) {
+            if (!coordinator.equals(leader) && order.remove(coordinator)) {
+                order.add(coordinator);
+            }
+        }
         return new ArrayList<>(order);
     }
 
     /** Records a group's leader if it is a known coordinator, and returns whether it is. */
     boolean recordLeader(int group, URI coordinator) {
         URI base = base(coordinator);
-        boolean known = configured.contains(base) || published.contains(base);
+        boolean known = isKnown(base);
         if (known) {
             leaders.put(group, base);
         }
         return known;
+    }
+
+    private boolean isKnown(URI coordinator) {
+        return configured.contains(coordinator) || published.contains(coordinator);
+    }
+
+    /** Records whether the last attempt to connect to a coordinator succeeded. */
+    void recordReachable(URI coordinator, boolean reachable) {
+        if (reachable) {
+            unreachable.remove(coordinator);
+        } else {
+            unreachable.add(coordinator);
+        }
     }
 
     /** Records that a coordinator failed to respond for the group, so that it is no longer tried first as leader. */
@@ -98,12 +124,18 @@ final class Coordinators {
         contact = contact.failed(error);
     }
 
-    /** Replaces the discovered nodes with those that a coordinator has reported. */
-    void updatePublished(List<URI> nodes) {
-        Set<URI> others =
-                new LinkedHashSet<>(nodes.stream().map(Coordinators::base).toList());
+    /** Replaces the discovered nodes with those that the cluster has reported, and forgets all others. */
+    void updatePublished(List<ClusterView.Node> nodes) {
+        Set<URI> others = nodes.stream()
+                .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
+                .filter(url -> url.getHost() != null
+                        && HTTP.matcher(String.valueOf(url.getScheme())).matches())
+                .map(Coordinators::base)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
         configured.forEach(others::remove);
         published = Set.copyOf(others);
+        leaders.values().removeIf(leader -> !isKnown(leader));
+        unreachable.removeIf(coordinator -> !isKnown(coordinator));
         nextRefresh = Deadline.in(REFRESH_INTERVAL);
     }
 

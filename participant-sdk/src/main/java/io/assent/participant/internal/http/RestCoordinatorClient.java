@@ -31,6 +31,7 @@ import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -54,12 +55,16 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     /** The timeout per coordinator for enlisting a branch. It is short, because a caller is waiting for a response. */
     private static final Duration ENLIST_TIMEOUT = Duration.ofSeconds(2);
 
+    /** The timeout per coordinator for the periodic refresh. A coordinator waits up to 1 s for the other nodes. */
+    private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(5);
+
     private static final Logger LOG = LoggerFactory.getLogger(RestCoordinatorClient.class);
 
     private final Coordinators coordinators;
     private final CoordinatorHttp http;
     private final CoordinatorHttp enlistHttp;
     private final BatchSender batches;
+    private final NodeDiscovery discovery;
     private volatile boolean acceptsVotes = true;
 
     /**
@@ -86,6 +91,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         this.http = new CoordinatorHttp(security, connectTimeout, requestTimeout);
         this.enlistHttp = http.withTimeout(ENLIST_TIMEOUT);
         this.batches = new BatchSender(http);
+        this.discovery = new NodeDiscovery(this.coordinators, http.withTimeout(REFRESH_TIMEOUT));
     }
 
     @Override
@@ -319,6 +325,19 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     /**
+     * Updates the list of nodes, and warns if only discovered ones respond. This does not affect {@link #contact},
+     * because a node can respond although the cluster has no leader.
+     */
+    public void refreshNodes() {
+        discovery.refresh().ifPresent(this::recordSettings);
+    }
+
+    /** Returns a warning if only discovered nodes responded to the last {@linkplain #refreshNodes refresh}. */
+    public Optional<String> configurationWarning() {
+        return discovery.warning();
+    }
+
+    /**
      * Checks that every group has a leader, and updates {@link #contact} with the result.
      *
      * @throws CoordinatorUnavailableException if no coordinator confirmed this in time
@@ -341,11 +360,13 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     private Response<ClusterView> clusterAt(URI coordinator) {
         Response<ClusterView> response = get(coordinator, "/v1/cluster", ClusterView.class);
-        acceptsVotes = !"ignore".equals(response.body().handedOverVotes());
-        coordinators.updatePublished(response.body().nodes().stream()
-                .map(node -> URI.create(node.url()))
-                .toList());
+        recordSettings(response.body());
+        coordinators.updatePublished(response.body().nodes());
         return response;
+    }
+
+    private void recordSettings(ClusterView cluster) {
+        acceptsVotes = !"ignore".equals(cluster.handedOverVotes());
     }
 
     private <T> Response<T> get(URI node, String path, Class<T> type) {

@@ -1,0 +1,119 @@
+package io.assent.participant.internal.http;
+
+import static com.github.tomakehurst.wiremock.client.WireMock.get;
+import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
+import static io.assent.participant.internal.http.StubCoordinator.json;
+import static io.assent.participant.internal.http.StubCoordinator.problem;
+import static io.assent.participant.internal.http.StubCoordinator.view;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.participant.Deadline;
+import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** Verifies that a client follows the nodes of a cluster that changes. Only {@code coordinator} is configured. */
+@ExtendWith(OutputCaptureExtension.class)
+class NodeDiscoveryTest extends TwoCoordinatorsFixture {
+
+    private static void lists(StubCoordinator node, Object... urls) {
+        List<ClusterView.Node> nodes = Stream.of(urls)
+                .map(url -> new ClusterView.Node("n", url.toString(), "UP", null))
+                .toList();
+        node.server().stubFor(get("/v1/cluster").willReturn(json(200, new ClusterView(nodes, List.of(), "accept"))));
+    }
+
+    @Test
+    void aRemovedNodeIsNoLongerContactedEvenIfItWasTheLeader() {
+        lists(coordinator, coordinator.url(), second.url());
+        client.refreshNodes();
+        coordinator.onBegin(json(201, view("ACTIVE", null))
+                .withHeader(Headers.LEADER, second.url().toString()));
+        client.begin(BEGIN, later());
+        client.begin(BEGIN, later());
+        assertThat(second.asked()).containsExactly("begin");
+
+        lists(coordinator, coordinator.url());
+        client.refreshNodes();
+        client.begin(BEGIN, later());
+
+        assertThat(client.nodes()).containsExactly(coordinator.url());
+        assertThat(second.asked()).containsExactly("begin");
+    }
+
+    @Test
+    void discoveredNodesReplaceTheConfiguredOnesWithOneWarning(CapturedOutput output) {
+        lists(coordinator, coordinator.url(), second.url());
+        client.refreshNodes();
+        assertThat(client.configurationWarning()).isEmpty();
+        coordinator.close();
+        lists(second, second.url());
+
+        client.refreshNodes();
+        client.refreshNodes();
+
+        assertThat(client.begin(BEGIN, later())).isEqualTo(TRANSACTION);
+        String warning = client.configurationWarning().orElseThrow();
+        assertThat(warning).contains(coordinator.url().toString(), "restart", "assent.coordinators=" + second.url());
+        assertThat(output.getAll()).containsOnlyOnce(warning);
+
+        second.close();
+        client.refreshNodes();
+
+        assertThat(client.configurationWarning()).as("when no node responds").isEmpty();
+        assertThat(client.nodes()).contains(second.url());
+    }
+
+    /** An expired deadline permits one attempt, as does one that a connect timeout uses up. */
+    @Test
+    void anUnreachableAddressIsTriedLast() {
+        lists(coordinator, coordinator.url(), second.url());
+        client.refreshNodes();
+        coordinator.close();
+        client.begin(BEGIN, later());
+
+        assertThat(client.begin(BEGIN, Deadline.in(Duration.ZERO))).isEqualTo(TRANSACTION);
+    }
+
+    @Test
+    void aLeaderIsTriedFirstAlthoughItWasUnreachableBefore() {
+        Coordinators known = new Coordinators(List.of(coordinator.url(), second.url()));
+        known.recordReachable(second.url(), false);
+        known.recordLeader(0, second.url());
+
+        assertThat(known.inOrder(0)).containsExactly(second.url(), coordinator.url());
+    }
+
+    @Test
+    void aConfiguredNodeThatRejectsTheRequestIsAlive() {
+        lists(coordinator, coordinator.url(), second.url());
+        lists(second, coordinator.url(), second.url());
+        client.refreshNodes();
+        coordinator.onAnything(problem(ProblemType.UNAUTHENTICATED));
+
+        client.refreshNodes();
+
+        assertThat(client.configurationWarning()).isEmpty();
+        assertThat(client.nodes()).contains(second.url());
+    }
+
+    @Test
+    void anOutdatedListHidesNoNodeAndInvalidUrlsAreIgnored() {
+        lists(coordinator, "http://127.0.0.1:1/", "null", "not a URL", "ftp://127.0.0.1:1");
+        lists(second, second.url());
+
+        both.refreshNodes();
+
+        assertThat(both.nodes())
+                .map(Object::toString)
+                .containsExactly(coordinator.url().toString(), second.url().toString(), "http://127.0.0.1:1");
+        assertThat(both.contact()).as("the basis of the health status").isEqualTo(ContactStatus.NONE);
+    }
+}
