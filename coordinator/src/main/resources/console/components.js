@@ -15,6 +15,8 @@ const TONES = {
   LEADER: "good",
   OPEN: "bad",
   HALF_OPEN: "warn",
+  DRAINING: "warn",
+  REMOVING: "warn",
 };
 
 const ATTENTION_TITLES = {

@@ -26,6 +26,8 @@ const announcement = document.getElementById("announcement");
 let route = parseRoute();
 /** The result of the last successful refresh. */
 let snapshot = { data: null, cluster: {}, loadedAt: 0 };
+/** The last result of the page's optional loadDetails, and the refresh that requested it. */
+let details = { data: null, refreshId: 0 };
 /** The error of the last refresh, or null if it succeeded. */
 let error = null;
 let paused = false;
@@ -46,6 +48,7 @@ async function refresh() {
   clearTimeout(refreshTimer);
   latestRefreshId += 1;
   const refreshId = latestRefreshId;
+  void refreshDetails(refreshId);
   try {
     const [cluster, data] = await Promise.all([requestOptional("cluster"), route.page.load(route)]);
     if (refreshId !== latestRefreshId) {
@@ -72,6 +75,18 @@ async function refresh() {
   }
 }
 
+/** Loads data that may take long, without delaying the rest of the page. */
+async function refreshDetails(refreshId) {
+  const requestedBy = route;
+  if (requestedBy.page.loadDetails) {
+    const data = await requestedBy.page.loadDetails().catch(({ message }) => ({ failure: message }));
+    if (requestedBy === route && refreshId > details.refreshId) {
+      details = { data, refreshId };
+      render();
+    }
+  }
+}
+
 function scheduleRefresh() {
   clearTimeout(refreshTimer);
   if (!paused && !document.hidden && !error?.isUnauthenticated) {
@@ -85,7 +100,7 @@ function render() {
   if (data !== null) {
     const title = route.page.getTitle(data, cluster);
     document.title = `${error ? "No response" : title} · Assent`;
-    patch(main, route.page.render(data, cluster, route, error === null ? 0 : loadedAt));
+    patch(main, route.page.render(data, cluster, route, error === null ? 0 : loadedAt, details.data));
     announce(error ? `The data is stale. ${error.message}` : title);
   } else if (error?.isUnauthenticated) {
     patch(main, [h("h1", { tabindex: -1 }, "Sign-in required")]);
@@ -189,6 +204,7 @@ function focusHeading() {
 window.addEventListener("hashchange", () => {
   route = parseRoute();
   snapshot = { ...snapshot, data: null, loadedAt: 0 };
+  details = { ...details, data: null };
   error = null;
   highlightCurrentLink();
   render();

@@ -250,7 +250,69 @@ class ConsoleIT {
             browser.press("Enter");
 
             browser.awaitText("stock is recorded as COMMITTED. The transaction is still COMMITTED.");
+            browser.press("Enter");
+            browser.awaitText("COMMITTED by anna: booked by hand");
+            assertClusterPageFollowsAChange();
         }
+    }
+
+    private void assertClusterPageFollowsAChange() throws IOException {
+        browser.tabTo("Cluster");
+        browser.press("Enter");
+        browser.awaitText("100% (16,384 slots)");
+        assertThat(textOf("[data-key=layout]")).contains("✓ settled", "3 nodes and 1 group");
+
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            nodes.api(1)
+                    .patch("/v1/cluster", "{'groups':2,'replicas':2}", BEARER)
+                    .expect(202);
+            nodes.api(1).post("/v1/cluster/nodes/n3/drain", "", BEARER).expect(202);
+        });
+
+        awaitAfterRefresh("[data-key=layout]", "✓ settled", "2 groups");
+        awaitAfterRefresh("[data-key=\"group 1\"]", "50% (8,192 slots)", "n1", "n2");
+        assertThat(textOf("[data-key=n3]")).containsSubsequence("DRAINED", "Hosts", "no group");
+        assertThat(textOf("[data-key=n1]")).containsSubsequence("ACTIVE", "Hosts", "groups 0, 1");
+        saveScreenshots("cluster");
+        assertFitsANarrowWindow();
+    }
+
+    private void awaitAfterRefresh(String selector, String... texts) {
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
+            browser.read("document.dispatchEvent(new Event('visibilitychange'))");
+            assertThat(textOf(selector)).contains(texts);
+        });
+    }
+
+    /** Replaces the page's requests for the layout, to hold a response back and to show a step that passes quickly. */
+    private void assertClusterPageDoesNotWaitForTheLayout() throws IOException {
+        browser.read("""
+                window.heldLayout = new Promise(resolve => window.sendLayout = resolve),
+                window.originalFetch = fetch,
+                window.fetch = (url, options) => url.pathname.endsWith('/layout')
+                    ? heldLayout.then(body => Response.json(body)) : originalFetch(url, options)""");
+        browser.tabTo("Cluster");
+        browser.press("Enter");
+        browser.awaitText("no leader");
+        assertThat(textOf("[data-key=layout]")).contains("Loading…");
+
+        browser.read("""
+                sendLayout({
+                    replicas: 3, settled: false, replicaChangesLeft: 2, slotsToMove: 4096, waitingFor: '<b>n4</b> is slow',
+                    slotMove: {from: 10, to: 19, source: 0, target: 1},
+                    nodes: [{id: 'n1', zone: '<i>a</i>', state: 'DRAINING', groups: [0]}],
+                    groups: [{id: 0, nodes: ['n1', 'n2'], target: ['n2', 'n4'], joining: 'n4', leaving: 'n1', slots: 12288}]
+                })""");
+        browser.awaitText("<b>n4</b> is slow");
+        assertThat(browser.text())
+                .containsSubsequence("2 left to add or remove", "Slots 10 to 19, from group 0 to group 1", "<i>a</i>")
+                .containsSubsequence("75%", "Joining replica", "n4", "Leaving replica", "n1", "Target nodes", "n2, n4");
+        saveScreenshots("cluster-waiting");
+
+        browser.read("window.fetch = originalFetch");
+        browser.tabTo("Overview");
+        browser.press("Enter");
+        browser.awaitText("No problems found");
     }
 
     /** Saves screenshots for visual inspection, if requested. */
@@ -268,13 +330,14 @@ class ConsoleIT {
     }
 
     @Test
-    void saysWhatNobodyTellsAndWhatIsOld() {
+    void saysWhatNobodyTellsAndWhatIsOld() throws IOException {
         nodes.start(1);
         browser.open(nodes.api(1).url() + "/console/");
         enter(SECRET);
         browser.awaitText("No problems found, but the data may be incomplete");
         browser.awaitText("n3: The node is unreachable");
         browser.awaitText("Partial data: the charts omit the transactions led by n2, n3.");
+        assertClusterPageDoesNotWaitForTheLayout();
 
         nodes.stop(1);
 
