@@ -174,3 +174,42 @@ tests:
           - {value: 1, labels: '{alertname="AssentCertificateExpiresSoon", severity="warning", bundle="expired", source="keystore"}'}
           - {value: 1, labels: '{alertname="AssentCertificateExpiryImminent", severity="critical", bundle="nodes", source="keystore"}'}
           - {value: 1, labels: '{alertname="AssentCertificateExpiryImminent", severity="critical", bundle="expired", source="keystore"}'}
+
+  # In the job "assent", the change stops after 5 minutes because n2 does not learn of it, and completes after 45.
+  - name: changes that stall, make progress, or do not exist
+    interval: 1m
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x50'}
+      - {series: 'assent_cluster_replica_changes{job="assent", instance="n1"}', values: '0x2 4x1 3x39 0x5'}
+      - {series: 'assent_cluster_slots_moving{job="assent", instance="n1"}', values: '0x50'}
+      - {series: 'assent_cluster_replica_changes{job="assent", instance="n2"}', values: '0x50'}
+      - {series: 'assent_cluster_slots_moving{job="assent", instance="n2"}', values: '0x50'}
+      - {series: 'assent_cluster_replica_changes{job="slots-stalled", instance="n1"}', values: '0x50'}
+      - {series: 'assent_cluster_slots_moving{job="slots-stalled", instance="n1"}', values: '0x4 8192x39 0x5'}
+      - {series: 'assent_cluster_replica_changes{job="slots-moving", instance="n1"}', values: '0x50'}
+      - {series: 'assent_cluster_slots_moving{job="slots-moving", instance="n1"}', values: '8192-10x50'}
+      - {series: 'assent_cluster_replica_changes{job="large-replicas", instance="n1"}', values: '0 3x18 2x19 1x10'}
+      - {series: 'assent_cluster_slots_moving{job="large-replicas", instance="n1"}', values: '8192x50'}
+      - {series: 'assent_cluster_replica_changes{job="idle", instance="n1"}', values: '0x50'}
+      - {series: 'assent_cluster_slots_moving{job="idle", instance="n1"}', values: '0x50'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"}) or vector(0)', eval_time: 32m, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 38m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentChangeStalled", job="assent"}'}
+          - {value: 1, labels: '{alertname="AssentChangeStalled", job="slots-stalled"}'}
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 47m, exp_samples: [{value: 0, labels: '{}'}]}
+
+  - name: group 0 moves from n1 to n2, and the only node with group 1 vanishes
+    interval: 30s
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x10 0x2 stale'}
+      - {series: 'assent_leader{job="assent", instance="n2", group="0"}', values: '_x8 0x2 1x30'}
+      - {series: 'assent_leader{job="assent", instance="n3", group="1"}', values: '1x20 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 9m, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentNoLeader", group="1"}'}

@@ -22,8 +22,12 @@ groups:
           summary: "No coordinator reports metrics. Either all coordinators are down, or Prometheus cannot scrape them."
           runbook: docs/operating/runbook.md#all-coordinators-are-down
 
+      # A node reports only the groups that it hosts. Groups are never removed, so one that has vanished has no running replica.
       - alert: AssentNoLeader
-        expr: sum by (job, group) (assent_leader) == 0
+        expr: |
+          sum by (job, group) (assent_leader) == 0
+            or (0 * group by (job, group) (last_over_time(assent_leader[1d])) unless on (job, group) assent_leader)
+              and on (job) assent_leader
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -99,6 +103,17 @@ groups:
         annotations:
           summary: "Every coordinator has supported a newer cluster version for three days. Raise the version to complete the upgrade."
           runbook: docs/operating/runbook.md#an-upgrade-is-incomplete
+
+      # Fires 30 minutes after the last step. A node that has not learned of the change reports zero.
+      - alert: AssentChangeStalled
+        expr: |
+          max by (job) (assent_cluster_replica_changes + assent_cluster_slots_moving) > 0
+            unless sum by (job) (changes(assent_cluster_replica_changes[15m]) + changes(assent_cluster_slots_moving[15m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A change of the cluster's nodes, replicas or groups makes no progress. GET /v1/cluster/layout shows what it is waiting for."
+          runbook: docs/operating/runbook.md#a-cluster-change-does-not-complete
 
   - name: assent-capacity
     rules:
