@@ -8,8 +8,13 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The number of coordinators. Three tolerate one failure, and five tolerate two. It cannot be changed after installation.
+# The number of coordinators. Three tolerate one failure, and five tolerate two.
+# To change it, set initialNodes. Before you lower it, run deploy/helm/scale-down.
 nodes: 3
+
+# The number of nodes with which the cluster was created. Leave it unset to create a cluster. Set it before you first
+# change nodes, and keep it from then on. With this value, a pod without data always joins the running cluster.
+initialNodes: null
 
 # A secret of at least 32 characters that coordinators, participants and clients share. It grants every permission.
 # Prefer existingSecret, the name of a Secret with the key "secret". Leave both empty to use roles only.
@@ -77,6 +82,9 @@ resources:
 
 # "required" places each coordinator on a separate host. Use "preferred" for test clusters that have fewer hosts.
 antiAffinity: required
+# Spreads the pods over zones, and passes each pod's label topology.kubernetes.io/zone to assent.node.zone.
+# Kubernetes 1.35 and later copy that label from the host. Without the label, the coordinator has no zone.
+zones: false
 nodeSelector: {}
 tolerations: []
 

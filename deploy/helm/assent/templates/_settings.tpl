@@ -56,33 +56,35 @@ Each property appears once, because Spring would join the values of a repeated a
   {{- fail "Set allowedHosts to the hosts of the participants." }}
 {{- end }}
 {{- $hosts := join "," .Values.allowedHosts }}
+{{- $locations := "optional:file:/join/$(POD).properties" }}
 {{- range $name, $value := $settings }}
   {{- if regexMatch "^assent\\.delivery\\.allowed-hosts(\\[\\d+\\])?$" $name }}
     {{- $hosts = print $hosts "," $value }}
+  {{- else if regexMatch "^spring\\.config\\.additional-location(\\[\\d+\\])?$" $name }}
+    {{- $locations = print $locations "," $value }}
   {{- else }}
     {{- $_ := set $properties $name $value }}
   {{- end }}
 {{- end }}
 {{- $_ := set $properties "assent.delivery.allowed-hosts" $hosts }}
+{{- $_ := set $properties "spring.config.additional-location" $locations }}
 {{- range $name, $value := $properties }}
 {{- /* Kubernetes expands $(NAME) in arguments, and reduces $$ to $. */}}
 - {{ printf "--%s=%s" $name $value | replace "$" "$$" | replace "$$(POD)" "$(POD)" | quote }}
 {{- end }}
 {{- end }}
 
-{{/* Adds the nodes and their TLS configuration. Takes a list of the dictionary and the root context. */}}
+{{/* Adds this node, the initial nodes and their TLS configuration. Takes a list of the dictionary and the root context. */}}
 {{- define "assent.clusterProperties" -}}
 {{- $properties := index . 0 }}
 {{- $root := index . 1 }}
 {{- $nodes := list }}
-{{- range $i := until (int $root.Values.nodes) }}
-  {{- $id := printf "%s-%d" $root.Release.Name $i }}
-  {{- $host := printf "%s.%s" $id (include "assent.domain" $root) }}
-  {{- $url := printf "%s://%s:8080" (include "assent.scheme" $root) $host }}
-  {{- $nodes = append $nodes (dict "id" $id "url" $url "raft" (print $host ":9080")) }}
+{{- range $i := until (int (include "assent.initialNodes" $root)) }}
+  {{- $nodes = append $nodes (include "assent.node" (list $root (printf "%s-%d" $root.Release.Name $i)) | fromJson) }}
 {{- end }}
-{{- $_ := set $properties "assent.node.id" "$(POD)" }}
-{{- include "assent.flatten" (list $properties "assent.cluster" (dict "nodes" $nodes "replicas" (len $nodes))) }}
+{{- include "assent.flatten" (list $properties "assent.node" (include "assent.node" (list $root "$(POD)") | fromJson)) }}
+{{- /* A cluster that starts with fewer than three nodes gets three replicas as it grows. */}}
+{{- include "assent.flatten" (list $properties "assent.cluster" (dict "nodes" $nodes "replicas" (max 3 (len $nodes)))) }}
 {{- if $root.Values.raft.certificate }}
   {{- $_ := set $properties "assent.raft.ssl-bundle" "nodes" }}
   {{- include "assent.pemBundle" (list $properties "nodes" "/certificate") }}

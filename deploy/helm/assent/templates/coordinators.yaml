@@ -8,6 +8,11 @@
 {{- if not (has $strategy (list "OnDelete" "RollingUpdate")) }}
 {{- fail "updateStrategy must be OnDelete or RollingUpdate." }}
 {{- end }}
+{{- $installed := dict }}
+{{- if .Release.IsUpgrade }}
+{{- $installed = lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- end }}
+{{- include "assent.checkScaling" (list . $installed) }}
 {{- $scheme := include "assent.scheme" . | upper }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -63,6 +68,14 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "assent.labels" . | nindent 20 }}
           {{- end }}
+      {{- if .Values.zones }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- include "assent.labels" . | nindent 14 }}
+      {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -78,6 +91,10 @@ spec:
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if .Values.zones }}
+            - name: ASSENT_NODE_ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -108,6 +125,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
+            - {name: join, mountPath: /join, readOnly: true}
             {{- if include "assent.secret" . }}
             - {name: secret, mountPath: /secret, readOnly: true}
             {{- end }}
@@ -128,6 +146,8 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
+        - name: join
+          configMap: {name: {{ .Release.Name }}-join}
         {{- with include "assent.secret" . }}
         - name: secret
           secret: {secretName: {{ quote . }}}

@@ -120,7 +120,7 @@ class HelmChartTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"raft.certificate=nodes, 4", "raft.open=true, 3"})
+    @CsvSource({"raft.certificate=nodes, 5", "raft.open=true, 4"})
     void everyMountHasItsVolume(String raft, int count) {
         JsonNode statefulSet = RenderedChart.withSet(
                         Stream.concat(REQUIRED_VALUES.stream().limit(3), Stream.of(raft))
@@ -148,6 +148,8 @@ class HelmChartTest {
         "allowedHosts=null, Set allowedHosts",
         "raft.certificate=, Set raft.certificate",
         "updateStrategy=Recreate, updateStrategy must be",
+        "nodes=0, nodes must be a number from 1",
+        "initialNodes=many, initialNodes must be a number from 1",
         "antiAffinity=never, antiAffinity must be"
     })
     void reportsMissingOrInvalidValues(String value, String message) {

@@ -7,9 +7,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
@@ -31,11 +33,16 @@ record RenderedChart(List<JsonNode> documents) {
 
     /** Renders the chart with a values file, whose numbers Helm parses differently from those of {@code --set}. */
     static RenderedChart withValuesFile(String yaml, String... overrides) {
+        return withValuesFile(CHART, yaml, overrides);
+    }
+
+    /** Renders a copy of the chart. */
+    static RenderedChart withValuesFile(Path chart, String yaml, String... overrides) {
         try {
             Path file = Files.createTempFile("assent-values", ".yaml");
             try {
                 Files.writeString(file, yaml);
-                return render(new Helm(CHART).template().withValuesFile(file), List.of(overrides));
+                return render(new Helm(chart).template().withValuesFile(file), List.of(overrides));
             } finally {
                 Files.delete(file);
             }
@@ -67,6 +74,13 @@ record RenderedChart(List<JsonNode> documents) {
         return ofKind("StatefulSet").getFirst();
     }
 
+    /** Returns the contents of the files that the pods find in {@code /join}, by file name. */
+    Map<String, String> joinFiles() {
+        return ofKind("ConfigMap").getFirst().path("data").properties().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, file -> file.getValue().asString()));
+    }
+
     JsonNode pod() {
         return statefulSet().at("/spec/template/spec");
     }
@@ -77,23 +91,27 @@ record RenderedChart(List<JsonNode> documents) {
 
     /** Returns the arguments that the process of pod 0 receives, after Kubernetes has expanded them. */
     List<String> arguments() {
+        return arguments("tx-0");
+    }
+
+    List<String> arguments(String pod) {
         return container()
                 .path("args")
                 .valueStream()
                 .map(argument -> EXPANSION
                         .matcher(argument.asString())
                         .replaceAll(match ->
-                                Matcher.quoteReplacement(match.group(1) == null ? "$" : variable(match.group(1)))))
+                                Matcher.quoteReplacement(match.group(1) == null ? "$" : variable(match.group(1), pod))))
                 .toList();
     }
 
-    private String variable(String name) {
+    private String variable(String name, String pod) {
         for (JsonNode variable : container().path("env")) {
             if (variable.path("name").asString().equals(name)) {
                 boolean podName = variable.at("/valueFrom/fieldRef/fieldPath")
                         .asString("")
                         .equals("metadata.name");
-                return podName ? "tx-0" : variable.path("value").asString();
+                return podName ? pod : variable.path("value").asString();
             }
         }
         return "$(" + name + ")";
