@@ -30,7 +30,7 @@ final class GroupHost implements ReplicaHost {
     private final ApplicationEventPublisher events;
     private final String self;
     private long epoch = -1;
-    private List<Integer> joining = List.of();
+    private List<Integer> changing = List.of();
 
     /**
      * The components that hold something for each hosted group.
@@ -71,15 +71,13 @@ final class GroupHost implements ReplicaHost {
                 }
             }
             node.updateMarker();
-            joining = placed.stream()
-                    .filter(group ->
-                            catalog.groups().get(group).nodesAfterChange().contains(self)
-                                    && catalog.groups().get(group).isChanging(self))
+            changing = placed.stream()
+                    .filter(group -> catalog.groups().get(group).isChanging(self))
                     .toList();
             epoch = catalog.epoch();
         }
-        // Ratis closes a new replica if a change of leader discards the entry that added it.
-        for (int group : joining) {
+        // Ratis closes a replica that its own log does not list. The group may still need it, if only for its vote.
+        for (int group : changing) {
             if (node.isClosed(group)) {
                 close(group);
                 open(group);

@@ -59,6 +59,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private final StalenessEstimator freshness = new StalenessEstimator();
     private final Object leadershipLock = new Object();
     private final LogWatermark watermark = new LogWatermark();
+    private final ChangingReplica changing = new ChangingReplica();
     private volatile @Nullable GroupFiles files;
     private volatile RaftServer.@Nullable Division division;
     private volatile @Nullable Listener listener;
@@ -186,6 +187,9 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         RaftServer.Division current = division;
         if (current == null || !current.getInfo().isAlive()) {
             return;
+        }
+        if (node.topology().placement(group).isChanging(node.topology().self())) {
+            changing.activateIfAbandoned(current);
         }
         verifyLeadership(current);
         freshness.sample(lastIndex(current));

@@ -1,0 +1,126 @@
+package io.assent.coordinator.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.assent.protocol.SystemTest;
+import io.assent.protocol.cluster.Placement;
+import io.assent.protocol.cluster.ReplicaChange;
+import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
+import io.assent.protocol.state.GroupPlacement;
+import io.assent.protocol.state.SlotTable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.util.FileSystemUtils;
+
+/** Restarts replicas whose logs lag behind a change of the voters. A copy of an old log stands in for a crash. */
+@SystemTest
+@Tag("E9")
+class ReplicaChangeTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    @TempDir
+    private Path directory;
+
+    private LogCluster cluster;
+    private List<ClusterNode> nodes;
+    private final List<RaftNode> running = new ArrayList<>();
+
+    @BeforeEach
+    void runAloneOnce() {
+        cluster = new LogCluster(directory, 2, 1, Map.of());
+        nodes = cluster.peers().stream()
+                .map(peer -> new ClusterNode(
+                        peer.node(),
+                        peer.node(),
+                        "http://" + peer.address(),
+                        peer.address(),
+                        null,
+                        ClusterNode.State.ACTIVE))
+                .toList();
+        RaftNode alone = start(1, Placement.initial(nodes.subList(0, 1), 1, 1));
+        await().atMost(PATIENCE)
+                .until(() ->
+                        alone.voters(0).filter(ReplicaChange.Voters::stable).isPresent());
+        stopAll();
+    }
+
+    @AfterEach
+    void stopAll() {
+        running.forEach(RaftNode::closeAbruptly);
+        running.clear();
+    }
+
+    private Catalog adding(String node, String member) {
+        GroupPlacement group = GroupPlacement.on(List.of(member)).withChange(new GroupPlacement.Change(1, node, true));
+        return new Catalog(1, 1, 2, nodes, List.of(group), SlotTable.even(1), null);
+    }
+
+    private RaftNode start(int number, Catalog catalog) {
+        ClusterNode self = nodes.get(number - 1);
+        RaftNode node = cluster.create(
+                        Topology.of(catalog, self.id(), self.raft(), cluster.dataDir(number), false, null))
+                .raft();
+        running.add(node);
+        node.start();
+        return node;
+    }
+
+    @Test
+    void aReturningReplicaDiscardsALogInWhichItIsTheOnlyVoter() {
+        GroupLog returning = (GroupLog) start(1, adding("n1", "n2")).hosted().getFirst();
+
+        RaftServer.Division division = Objects.requireNonNull(returning.division());
+        assertThat(division.getRaftConf().getCurrentPeers()).isEmpty();
+        assertThat(division.getRaftLog().getNextIndex()).isZero();
+        assertThat(division.getInfo().getCurrentTerm())
+                .as("the term in its vote")
+                .isPositive();
+    }
+
+    @Test
+    void aNewReplicaThatMissedItsAdditionStillVotes() throws IOException {
+        Path early = directory.resolve("early");
+        FileSystemUtils.copyRecursively(cluster.dataDir(1).resolve("raft"), early);
+        Catalog catalog = adding("n2", "n1");
+        RaftNode first = start(1, catalog);
+        start(2, catalog);
+        await().atMost(PATIENCE).until(() -> {
+            first.reconfigure(0, nodes.getLast(), true);
+            return first.voters(0)
+                    .filter(voters -> voters.stable() && voters.nodes().size() == 2)
+                    .isPresent();
+        });
+        stopAll();
+        FileSystemUtils.deleteRecursively(cluster.dataDir(2).resolve("raft"));
+        FileSystemUtils.copyRecursively(early, cluster.dataDir(2).resolve("raft"));
+
+        RaftNode restarted = start(1, catalog);
+        RaftNode lagging = start(2, catalog);
+
+        await().atMost(PATIENCE).until(() -> {
+            if (lagging.isClosed(0)) {
+                lagging.remove(0);
+                lagging.open(0);
+            }
+            return restarted
+                            .voters(0)
+                            .filter(voters -> voters.behind().isEmpty())
+                            .isPresent()
+                    || lagging.voters(0).isPresent();
+        });
+    }
+}
