@@ -8,6 +8,8 @@ import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.message.ReplyBatch;
 import io.assent.protocol.message.ReplyForm;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -43,7 +45,13 @@ final class BatchCodec {
     byte[] encode(List<Message> messages, List<String> horizons, long now) {
         List<MessageForm> forms =
                 messages.stream().map(message -> MessageForm.of(message, now)).toList();
-        List<String> limitedHorizons = horizons.stream().limit(MAX_HORIZONS).toList();
+        List<String> limitedHorizons = horizons;
+        if (horizons.size() > MAX_HORIZONS) {
+            // A different sample each time, so that the participant eventually learns the horizon of every group.
+            List<String> shuffled = new ArrayList<>(horizons);
+            Collections.shuffle(shuffled);
+            limitedHorizons = shuffled.subList(0, MAX_HORIZONS);
+        }
         return json.writeValueAsBytes(new MessageBatch(forms, limitedHorizons.isEmpty() ? null : limitedHorizons));
     }
 

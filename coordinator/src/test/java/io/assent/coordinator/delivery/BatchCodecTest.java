@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -85,6 +87,16 @@ class BatchCodecTest {
     void moreHorizonsThanFitAreLeftOut() {
         List<String> many = Collections.nCopies(10_000, "h".repeat(40));
         assertThat(codec.encode(List.of(), many, 0)).hasSizeLessThan(BatchCodec.ENVELOPE_BYTES);
+    }
+
+    @Test
+    void theHorizonsThatAreLeftOutVary() {
+        List<String> many =
+                IntStream.range(0, 1_024).mapToObj("horizon-%04d"::formatted).toList();
+        String sent = Stream.generate(() -> new String(codec.encode(List.of(), many, 0), UTF_8))
+                .limit(200)
+                .collect(Collectors.joining());
+        assertThat(many).allMatch(sent::contains);
     }
 
     @Test
