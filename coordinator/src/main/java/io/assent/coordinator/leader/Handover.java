@@ -31,8 +31,11 @@ final class Handover {
     /** Logs under the name of {@link Leader}, which is where operators expect these lines. */
     private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
 
-    /** How long the drain also waits for transactions that the next leader could continue. */
-    private static final long GRACE_MILLIS = 1_000;
+    /** How long the drain before a shutdown also waits for transactions that the next leader could continue. */
+    private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
+
+    /** The same for a node that keeps running. It is short, because no transaction of the group begins meanwhile. */
+    private static final long TRANSFER_GRACE_MILLIS = 200;
 
     private static final long PASS_ON_TIMEOUT_MILLIS = 2_000;
     private static final long CHECK_INTERVAL_MILLIS = 5;
@@ -206,7 +209,7 @@ final class Handover {
                 || elapsed >= context.settings().limits().drainTimeout().toMillis()) {
             return true;
         }
-        return elapsed >= GRACE_MILLIS
+        return elapsed >= (stopping ? SHUTDOWN_GRACE_MILLIS : TRANSFER_GRACE_MILLIS)
                 && table.entries().stream()
                         .map(TransactionTable.Entry::role)
                         .allMatch(role -> role.outcome() != null || isIdleAndTransferable(role));

@@ -121,7 +121,7 @@ final class Membership {
         RaftServer.Division division = log.division();
         String next = division == null || !division.getInfo().isLeader()
                 ? null
-                : findSuccessor(division, to).orElse(null);
+                : findSuccessor(log, division, to).orElse(null);
         if (division == null || next == null) {
             return CompletableFuture.completedFuture(null);
         }
@@ -152,12 +152,15 @@ final class Membership {
                         "Failed to step down: group={} error={}", log.group().number(), cause.toString())));
     }
 
-    /** Returns the eligible, responsive follower with the most complete log. */
-    private Optional<String> findSuccessor(RaftServer.Division division, Predicate<String> to) {
+    /** Returns the eligible, responsive follower with the most complete log. Avoids one that is going to leave. */
+    private Optional<String> findSuccessor(GroupLog log, RaftServer.Division division, Predicate<String> to) {
         long maxSilenceMillis = 2 * properties.election().timeoutMax().toMillis();
+        List<String> staying = topology.get().placement(log.group()).target();
         return Replicas.followers(division).stream()
                 .filter(follower -> follower.millisSinceResponse() <= maxSilenceMillis && to.test(follower.replica()))
-                .max(Comparator.comparingLong(Replicas.Follower::matchIndex))
+                .max(Comparator.comparing(
+                                (Replicas.Follower follower) -> staying.contains(ReplicaId.nodeOf(follower.replica())))
+                        .thenComparingLong(Replicas.Follower::matchIndex))
                 .map(Replicas.Follower::replica);
     }
 
