@@ -136,7 +136,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -247,7 +247,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -361,7 +361,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -479,7 +479,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -591,7 +591,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -703,7 +703,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -799,7 +799,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -897,7 +897,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -991,7 +991,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1083,7 +1083,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1183,7 +1183,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1284,7 +1284,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1389,7 +1389,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1494,7 +1494,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1581,7 +1581,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1678,7 +1678,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1790,7 +1790,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1885,7 +1885,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -1972,7 +1972,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -2058,7 +2058,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -2146,7 +2146,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -2230,7 +2230,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -2317,7 +2317,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -2403,7 +2403,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:
@@ -2505,7 +2505,7 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster cannot be changed"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
           content:
             application/problem+json:
               schema:

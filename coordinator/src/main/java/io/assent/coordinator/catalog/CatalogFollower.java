@@ -2,6 +2,7 @@ package io.assent.coordinator.catalog;
 
 import io.assent.coordinator.catalog.CatalogForms.JoinForm;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.NodeProperties;
 import io.assent.protocol.state.Catalog;
@@ -26,8 +27,8 @@ final class CatalogFollower {
 
     private static final Logger LOG = LoggerFactory.getLogger(CatalogFollower.class);
 
-    /** The planner's silence after which a node asks others for the catalog, because it may have been removed. */
-    private static final long SILENCE_NANOS = Duration.ofSeconds(15).toNanos();
+    /** How often a node that the planner does not contact asks others for the catalog. It may have been removed. */
+    private static final long FETCH_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -38,10 +39,12 @@ final class CatalogFollower {
     private final AtomicReference<Catalog> latest;
 
     private volatile long appliedEpoch = -1;
-    private volatile long lastContact = System.nanoTime();
+    private volatile boolean displaced;
 
     /** The last logged reason why the cluster does not list this node. Used only by {@link #register}. */
     private String obstacle = "";
+
+    private long fetchedAt = System.nanoTime();
 
     CatalogFollower(
             ClusterLayout layout,
@@ -69,13 +72,23 @@ final class CatalogFollower {
         return appliedEpoch;
     }
 
-    /** Notes that the planner has contacted this node. */
-    void recordContact() {
-        lastContact = System.nanoTime();
+    /**
+     * Accepts a catalog that the planner has sent. If it lists a node that has created a cluster of its own, that node has
+     * lost its data, and {@link #apply} fails.
+     */
+    void offerFromPlanner(Catalog catalog) {
+        boolean ownCluster = layout.isAlone() && !layout.catalog().isStored();
+        boolean fromOwnLog =
+                logs.of(0).map(log -> log.state().cluster().catalog()).isPresent();
+        if (!ownCluster || fromOwnLog) {
+            offer(catalog);
+        } else if (catalog.node(layout.self().id()).isPresent()) {
+            displaced = true;
+        }
     }
 
     /** Accepts a committed catalog if it is of this cluster and newer than all before. */
-    void offer(Catalog catalog) {
+    private void offer(Catalog catalog) {
         latest.updateAndGet(
                 known -> catalog.epoch() > known.epoch() && (!known.isStored() || known.cluster() == catalog.cluster())
                         ? catalog
@@ -86,8 +99,14 @@ final class CatalogFollower {
      * Applies the latest catalog. Must be called periodically, by one thread.
      *
      * @return false if this node has been removed from the cluster
+     * @throws StartupRefusedException if this node has created a second cluster
      */
     boolean apply() throws IOException {
+        if (displaced) {
+            throw new StartupRefusedException(
+                    "This node has started as a new single-node cluster, but a running cluster lists it as a member.",
+                    "If a volume is not mounted, mount it. Otherwise empty the data directory, and start this node with assent.cluster.join set to the URL of another node.");
+        }
         logs.of(0).map(log -> log.state().cluster().catalog()).ifPresent(this::offer);
         Catalog catalog = Objects.requireNonNull(latest.get());
         boolean wasListed = layout.listsSelf();
@@ -116,8 +135,8 @@ final class CatalogFollower {
     void register() {
         Catalog catalog = layout.catalog();
         ClusterNode self = self();
-        if (catalog.isStored() && System.nanoTime() - lastContact > SILENCE_NANOS) {
-            recordContact();
+        if (catalog.isStored() && !layout.isCurrent() && System.nanoTime() - fetchedAt > FETCH_INTERVAL_NANOS) {
+            fetchedAt = System.nanoTime();
             others.fetch().ifPresent(this::offer);
         }
         boolean upToDate = catalog.node(self.id())

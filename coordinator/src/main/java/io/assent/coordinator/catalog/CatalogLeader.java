@@ -48,7 +48,7 @@ final class CatalogLeader {
     /** The age above which a survey no longer permits steps, because a node may have been replaced since. */
     private static final long MAX_SURVEY_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** The limit of a catalog as text. It fits into a log entry, and into a request of the default size limit. */
+    /** The limit of a catalog as text after a request. With all later steps, it fits into a log entry and into a request. */
     private static final int MAX_CATALOG_CHARACTERS = 600_000;
 
     private static final int MAX_ATTEMPTS = 3;
@@ -113,6 +113,7 @@ final class CatalogLeader {
             if (changed.equals(base) && current.isStored()) {
                 return Optional.of(current);
             }
+            requireRoom(base, changed);
             if (store(log, changed.withNextEpoch())) {
                 return Optional.of(changed.withNextEpoch());
             }
@@ -120,11 +121,17 @@ final class CatalogLeader {
         return Optional.empty();
     }
 
-    private static boolean store(Log log, Catalog next) {
-        if (CatalogClient.encode(next).length() > MAX_CATALOG_CHARACTERS) {
+    private static void requireRoom(Catalog before, Catalog after) {
+        boolean grows = after.nodes().size() > before.nodes().size()
+                || after.groups().size() > before.groups().size()
+                || after.replicas() > before.replicas();
+        if (grows && CatalogClient.encode(after).length() > MAX_CATALOG_CHARACTERS) {
             throw new UnsafeRequestException(
                     "The cluster's layout would be too large. Use shorter node IDs and addresses, or fewer nodes.");
         }
+    }
+
+    private static boolean store(Log log, Catalog next) {
         return ClusterLog.append(log, new LogRecord.CatalogChanged(next), state -> epochOf(state) >= next.epoch())
                 && next.equals(log.state().cluster().catalog());
     }
@@ -172,20 +179,22 @@ final class CatalogLeader {
         });
     }
 
-    /** Updates the entry of a node that runs alone, which has no other node to register with. */
+    /** Updates this node's entry. It cannot register through other nodes, which know only its previous URL. */
     private Optional<Catalog> updateSelf(Catalog catalog) {
-        return previous.node(layout.self().id())
-                .filter(any -> catalog.nodes().size() == 1)
-                .map(report -> ClusterRequests.register(catalog, report.node()))
-                .filter(updated -> !updated.equals(catalog))
-                .map(Catalog::withNextEpoch);
+        try {
+            return previous.node(layout.self().id())
+                    .map(report -> ClusterRequests.register(catalog, report.node()))
+                    .filter(updated -> !updated.equals(catalog))
+                    .map(Catalog::withNextEpoch);
+        } catch (UnsafeRequestException e) {
+            LOG.debug("Cannot update this node's entry in the catalog", e);
+            return Optional.empty();
+        }
     }
 
     private void exchange(Catalog catalog, boolean confirmed) {
         LeaderMove leader = confirmed ? nextLeader(catalog) : null;
-        String horizons = confirmed
-                ? ClusterCodec.toText(new LogRecord.HomesAdvanced(new HomeHorizons(previous.horizons())))
-                : null;
+        String horizons = ClusterCodec.toText(new LogRecord.HomesAdvanced(new HomeHorizons(previous.horizons())));
         Set<String> outdated = Set.copyOf(previous.unconfirmed(catalog));
         String text = outdated.isEmpty() ? null : CatalogClient.encode(catalog);
         previous = survey(

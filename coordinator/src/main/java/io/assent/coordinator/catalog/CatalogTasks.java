@@ -1,6 +1,7 @@
 package io.assent.coordinator.catalog;
 
 import io.assent.coordinator.node.ProcessEnd;
+import io.assent.coordinator.node.StartupRefusedException;
 import java.io.IOException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -54,6 +55,9 @@ public final class CatalogTasks implements AutoCloseable {
                 following.shutdown();
                 processEnd.normally(CatalogBootstrap.REMOVED + " " + CatalogBootstrap.AFTER_REMOVAL);
             }
+        } catch (StartupRefusedException e) {
+            following.shutdown();
+            processEnd.because(e.getMessage() + " " + e.action(), e);
         } catch (IOException | RuntimeException e) {
             following.shutdown();
             processEnd.because(

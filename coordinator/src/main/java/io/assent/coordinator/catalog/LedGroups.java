@@ -55,21 +55,24 @@ final class LedGroups {
         this.transfer = transfer;
     }
 
-    /** Handles a request of the planner. */
-    NodeReport sync(SyncForm form) {
+    /** Handles a request of the planner. One at a time, so that no action outlives the state from which it was derived. */
+    synchronized NodeReport sync(SyncForm form) {
         if (form.catalog() != null) {
-            follower.offer(CatalogClient.decode(form.catalog()));
+            follower.offerFromPlanner(CatalogClient.decode(form.catalog()));
         }
         long epoch = follower.appliedEpoch();
         Catalog catalog = layout.catalog();
         boolean ours = catalog.isStored() && form.cluster() == catalog.cluster();
         if (ours) {
-            follower.recordContact();
+            layout.markCurrent();
         }
         List<GroupReport> reports = new ArrayList<>();
         List<Log> hosted = logs.hosted();
         for (Log log : hosted) {
             if (log.leadership().ready()) {
+                if (ours) {
+                    advanceHomes(log, form.horizons());
+                }
                 boolean acts = ours && form.confirmed() == catalog.epoch() && ClusterLog.isReady(log.state());
                 reports.add(acts ? advance(log, catalog, form) : report(log, 0, 0, null));
             }
@@ -85,7 +88,6 @@ final class LedGroups {
 
     private GroupReport advance(Log log, Catalog catalog, SyncForm form) {
         int group = log.state().group();
-        advanceHomes(log, form.horizons());
         LeaderMove leader = form.leader();
         if (leader != null && leader.group() == group) {
             LOG.info("Transferring leadership to spread the leaders evenly: group={} node={}", group, leader.node());
@@ -149,12 +151,21 @@ final class LedGroups {
         groups.group(group).ifPresent(led -> led.handOver(replica -> nodes.contains(ClusterNode.nodeOf(replica))));
     }
 
+    /** Returns false for a new group until each live replica has an entry. Without one, it could not vote after a restart. */
+    private boolean hasReachedItsFounders(int group) {
+        List<String> lost = layout.catalog().nodesIn(ClusterNode.State.LOST);
+        return layout.isInUse(group)
+                || replicas.voters(group)
+                        .filter(voters -> lost.containsAll(voters.behind()))
+                        .isPresent();
+    }
+
     private GroupReport report(Log log, long changed, long exported, @Nullable String obstacle) {
         GroupState state = log.state();
         return new GroupReport(
                 state.group(),
                 log.leadership().term(),
-                ClusterLog.isReady(state),
+                ClusterLog.isReady(state) && hasReachedItsFounders(state.group()),
                 replicas.storeBytes(state.group()),
                 state.horizon(),
                 changed,

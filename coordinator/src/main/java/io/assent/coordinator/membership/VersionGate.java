@@ -119,6 +119,11 @@ final class VersionGate {
         if (logs.awaitsAdmission()) {
             return;
         }
+        if (layout.catalog().isStored()) {
+            // Every node has persisted this version before the first change, or does so when it joins.
+            persist(ClusterVersion.MEMBERSHIP);
+            confirmed = Math.max(confirmed, ClusterVersion.MEMBERSHIP);
+        }
         for (Log log : logs.hosted()) {
             persist(log.state().version());
         }
@@ -126,10 +131,7 @@ final class VersionGate {
             raiseIfNew();
         }
         int version = stored.get();
-        if (layout.catalog().isStored()) {
-            // Every node has persisted this version before the first change, or when it joined.
-            confirmed = Math.max(confirmed, ClusterVersion.MEMBERSHIP);
-        }
+
         // A replica that is still replaying its log may be about to apply the version.
         List<Log> behind = logs.hosted().stream()
                 .filter(log -> log.state().version() < version && log.status().caughtUp())

@@ -158,7 +158,10 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                 ? result
                 : result.map(discovered -> retainKnownIds(previous, discovered))
                         .or(() -> Optional.of(previous).filter(this::coversAllReplicas));
-        if (list.isPresent()) {
+        if (list.isPresent() && leader.log().state().cluster().placed() != null && !coversAllReplicas(list.get())) {
+            discoveryStartedAt = 0; // The replicas have changed during the discovery.
+            startDiscovery();
+        } else if (list.isPresent()) {
             leader.append(new LogRecord.Acceptors(list.get()));
         } else {
             discoveryStartedAt = 0;

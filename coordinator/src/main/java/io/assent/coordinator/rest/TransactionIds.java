@@ -43,7 +43,7 @@ public final class TransactionIds {
         if (!isOfThisCluster(id) && !knowsAllGroups()) {
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
-                    "This node has not joined the cluster yet, and does not know the transaction's group. Retry the same request on another node.");
+                    "This node does not know the transaction's group, and its view of the cluster may be outdated. Retry the same request on another node.");
         }
         if (!isOfThisCluster(id)) {
             String detail = "The transaction ID refers to a group that does not exist in this cluster, so its"
@@ -56,7 +56,7 @@ public final class TransactionIds {
 
     /** Returns whether a group that this node does not know is certain not to exist (E2). */
     boolean knowsAllGroups() {
-        return layout.listsSelf();
+        return layout.isCurrent();
     }
 
     /** Returns whether this cluster has the ID's home group. */

@@ -5,6 +5,7 @@ import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.SlotRange;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -22,9 +23,13 @@ import org.springframework.stereotype.Component;
 @Component
 public final class ClusterLayout {
 
+    /** How long a stored catalog counts as current. The planner confirms it every five seconds. */
+    private static final long CURRENT_NANOS = Duration.ofSeconds(15).toNanos();
+
     private final ClusterNode configuredSelf;
     private final @Nullable String joinedThrough;
     private volatile View view;
+    private volatile long currentAt = System.nanoTime();
 
     /**
      * A node of the cluster.
@@ -135,7 +140,20 @@ public final class ClusterLayout {
         return view.self();
     }
 
-    /** Returns whether the catalog lists this node. Only then is it certain to know every group that is in use (E2). */
+    /** Notes that the planner has contacted this node, and so still counts it as a member. */
+    public void markCurrent() {
+        currentAt = System.nanoTime();
+    }
+
+    /**
+     * Returns whether this node knows every group that is in use (E2). A node that has not joined yet, or that may have been
+     * removed, does not.
+     */
+    public boolean isCurrent() {
+        return listsSelf() && (!catalog().isStored() || System.nanoTime() - currentAt < CURRENT_NANOS);
+    }
+
+    /** Returns whether the catalog lists this node. */
     public boolean listsSelf() {
         return catalog().node(configuredSelf.id()).isPresent();
     }

@@ -47,6 +47,9 @@ final class LocalClusterView {
     ClusterView snapshot() {
         List<ClusterView.Node> nodes = new ArrayList<>();
         for (ClusterLayout.Node node : layout.nodes()) {
+            if (node.url() == null && !node.equals(layout.self())) {
+                continue; // A single node without an address, as seen by a node that is waiting to join it.
+            }
             nodes.add(
                     node.equals(layout.self())
                             ? new ClusterView.Node(

@@ -30,7 +30,8 @@ public final class LocalHosts {
     void require(HttpServletRequest request) {
         if (!contains(request.getServerName())) {
             throw AccessRefusedException.forbidden("A coordinator without a secret serves only localhost, loopback"
-                    + " addresses and the hosts in assent.cluster.nodes. The Host header names another host." + REMEDY);
+                    + " addresses and the hosts in assent.cluster.nodes, assent.cluster.join and assent.node.url. The Host header names another host."
+                    + REMEDY);
         }
         String origin = request.getHeader(HttpHeaders.ORIGIN);
         if (origin != null && !contains(hostOf(origin))) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
@@ -97,7 +98,7 @@ class VersionGateTest {
 
     private void assertRaised() throws IOException {
         advanceAll();
-        assertThat(group.version()).isOne();
+        assertThat(group.version()).isEqualTo(ClusterVersion.LATEST);
         assertThat(appends).isOne();
     }
 
@@ -111,7 +112,7 @@ class VersionGateTest {
     void upgradedClusterWaitsForTheOperator() throws IOException {
         assertUntouched();
 
-        assertThat(n1.gate.raise(1)).isEmpty();
+        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
 
         assertRaised();
     }
@@ -141,7 +142,7 @@ class VersionGateTest {
     void silenceIsNotSupport() throws IOException {
         n3.down = true;
 
-        assertThat(n1.gate.raise(1)).get().asString().contains("node n3 did not respond");
+        assertThat(n1.gate.raise(ClusterVersion.LATEST)).get().asString().contains("node n3 did not respond");
 
         assertUntouched();
     }
@@ -150,7 +151,7 @@ class VersionGateTest {
     void earlierReleaseBlocksTheRequest() throws IOException {
         n3.earlierRelease = true;
 
-        assertThat(n1.gate.raise(1)).contains("node n3 supports only version 0");
+        assertThat(n1.gate.raise(ClusterVersion.LATEST)).contains("node n3 supports only version 0");
 
         assertUntouched();
     }
@@ -161,21 +162,22 @@ class VersionGateTest {
                 Layouts.of("n1", 3),
                 List::of,
                 n1.stored,
-                (node, version) -> CompletableFuture.completedFuture(new NodeVersion("n2", 1, 0, false)));
+                (node, version) ->
+                        CompletableFuture.completedFuture(new NodeVersion("n2", ClusterVersion.LATEST, 0, false)));
 
-        assertThat(misconfigured.raise(1)).contains("the URL of node n3 leads to node n2");
+        assertThat(misconfigured.raise(ClusterVersion.LATEST)).contains("the URL of node n3 leads to node n2");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"killed", "rolled back", "disk full"})
     void nothingIsLoggedUntilTheLastNodeHasPersistedTheVersion(String fault) throws IOException {
-        assertThat(n1.gate.raise(1)).isEmpty();
+        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
         n3.down = fault.equals("killed");
         n3.earlierRelease = fault.equals("rolled back");
         n3.stored.failWrites(fault.equals("disk full"));
 
         advanceAll();
-        assertThat(persisted()).containsExactly(1, 1, 0);
+        assertThat(persisted()).containsExactly(ClusterVersion.LATEST, ClusterVersion.LATEST, 0);
         assertThat(appends).isZero();
 
         n3.earlierRelease = false;
@@ -187,9 +189,9 @@ class VersionGateTest {
     @ParameterizedTest
     @CsvSource({"1,0,0", "0,1,0", "1,1,0", "1,0,1", "1,1,1"})
     void resumesFromWhateverWasPersistedBeforeACrash(int first, int second, int third) throws IOException {
-        n1.stored.reset(first);
-        n2.stored.reset(second);
-        n3.stored.reset(third);
+        n1.stored.reset(first * ClusterVersion.LATEST);
+        n2.stored.reset(second * ClusterVersion.LATEST);
+        n3.stored.reset(third * ClusterVersion.LATEST);
         leader = n3;
 
         assertRaised();
@@ -197,26 +199,29 @@ class VersionGateTest {
 
     @Test
     void nodePersistsTheVersionOfItsGroups() throws IOException {
-        group.apply(new LogRecord.Version(1), 1);
+        group.apply(new LogRecord.Version(ClusterVersion.LATEST), 1);
 
         n3.gate.advance();
 
-        assertThat(n3.stored.get()).isOne();
+        assertThat(n3.stored.get()).isEqualTo(ClusterVersion.LATEST);
     }
 
     @Test
     void repeatedRequestSucceedsWhileANodeIsDown() throws IOException {
-        assertThat(n1.gate.raise(1)).isEmpty();
+        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
         assertRaised();
         n3.down = true;
 
-        assertThat(n1.gate.raise(1)).isEmpty();
+        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
     }
 
     @Test
     void unsupportedVersionIsNeverPersisted() throws IOException {
-        assertThat(n1.gate.raise(2)).get().asString().contains("node n1 supports only version 1");
-        assertThat(n1.gate.persist(2).persisted()).isZero();
+        assertThat(n1.gate.raise(ClusterVersion.LATEST + 1))
+                .get()
+                .asString()
+                .contains("node n1 supports only version " + ClusterVersion.LATEST);
+        assertThat(n1.gate.persist(ClusterVersion.LATEST + 1).persisted()).isZero();
 
         assertUntouched();
     }

@@ -67,7 +67,7 @@ class MarkerVersionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2,supports only versions up to 1", "x,is damaged", "0,is damaged"})
+    @CsvSource({"3,supports only versions up to 2", "x,is damaged", "0,is damaged"})
     void unusableVersionStopsTheNode(String version, String message) throws IOException {
         Files.writeString(marker(), "format=3\nversion=" + version + "\nnode=n1\n");
 

@@ -7,17 +7,22 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.assent.protocol.Births;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.BirthMark;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.GroupState.KeyedBegin;
 import io.assent.protocol.state.GroupStateCodec;
+import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.InMemoryFacts;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.MemberVote;
 import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.SlotKey;
+import io.assent.protocol.state.SlotPart;
 import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus.Finished;
 import java.io.ByteArrayInputStream;
@@ -31,13 +36,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,6 +119,62 @@ class StoredFactsTest {
             compareWithTheHeap(new Random(seed), "seed " + seed);
         }
         assertThat(failures).isEmpty();
+    }
+
+    @Test
+    @Tag("E7")
+    void theKeysOfSlotsArePagedInOrderAcrossBuffersAndDisk() {
+        List<String> all = IntStream.range(0, 900).mapToObj(i -> "key-" + i).toList();
+        for (int i = 0; i < all.size(); i++) {
+            facts.putKey(all.get(i), begin(i + 1));
+            if (i == 300) {
+                flush();
+            } else if (i == 600) {
+                facts.freeze();
+            }
+        }
+        SlotRange slots = new SlotRange(5_000, SlotRange.SLOTS - 1);
+        List<String> paged = new ArrayList<>();
+        for (int size = 50; size == 50; ) {
+            List<SlotKey> page = facts.keys(slots, paged.isEmpty() ? null : paged.getLast(), 50);
+            page.forEach(key -> paged.add(key.key()));
+            size = page.size();
+        }
+
+        assertThat(paged)
+                .isEqualTo(all.stream()
+                        .filter(key -> slots.contains(SlotRange.slotOf(key)))
+                        .sorted(SlotRange.KEY_ORDER)
+                        .toList());
+    }
+
+    @Test
+    @Tag("E8")
+    void anImportedKeyExpiresWithItsHomeGroupAlsoOnDiskAndAfterARestart() throws IOException {
+        int home = Births.GROUP + 1;
+        TransactionId foreign =
+                TransactionId.issue(new TransactionId.Birth(home, 7, 1, 5), Protocol.TWO_PHASE, 0, Births.KEY);
+        GroupState state = new GroupState(Births.GROUP, facts);
+        state.apply(new LogRecord.Founded(Births.INCARNATION, Births.KEY, 0, List.of()), 1);
+        state.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
+        state.apply(
+                new LogRecord.Imported(
+                        new SlotPart(1, SLOTS.getFirst()), null, List.of(new SlotKey("moved", foreign)), true),
+                1);
+        state.apply(new LogRecord.Aborted(Births.born(1, 9)), 1);
+        flush();
+        Horizon beyond = new Horizon(1, 9);
+        state.apply(new LogRecord.Forgotten(beyond, new BirthMark(1, beyond)), 1);
+        flush();
+        reclaimAll();
+        state = restart(state);
+        flush();
+
+        assertThat(state.findByKey("moved")).isEqualTo(new KeyedBegin(foreign, ""));
+
+        state.apply(new LogRecord.HomesAdvanced(new HomeHorizons(new TreeMap<>(Map.of(home, Horizon.of(foreign))))), 1);
+
+        assertThat(state.findByKey("moved")).isNull();
     }
 
     private void compareWithTheHeap(Random random, String seed) throws IOException {

@@ -37,7 +37,7 @@ public enum ProblemType {
     /** An operator tried to resolve a branch that needs no resolution, or a branch of an undecided transaction. */
     NOTHING_TO_RESOLVE("nothing-to-resolve", 409, "Nothing to resolve"),
     /** The state of the cluster prevents the requested change. The detail names the obstacle. */
-    CLUSTER_CONFLICT("cluster-conflict", 409, "Cluster cannot be changed"),
+    CLUSTER_CONFLICT("cluster-conflict", 409, "Cluster change rejected"),
     /** The transaction is at or below the retention horizon, or belongs to another incarnation. */
     EXPIRED("expired", 410, "Transaction outcome expired"),
     /** The request body or the number of branches exceeds its limit. */
