@@ -27,6 +27,9 @@ import org.xml.sax.SAXException;
  */
 public final class TestReport {
 
+    /** The reason with which a class is skipped if it takes turns with others. Such a skip is not a problem. */
+    public static final String OUT_OF_TURN = "Not in the rotation of this commit";
+
     private static final int SLOWEST = 10;
 
     private final List<TestCase> tests = new ArrayList<>();
@@ -139,7 +142,9 @@ public final class TestReport {
         for (TestCase test : tests) {
             notRun.remove(test.className());
             if (test.result() == Result.FAILED
-                    || test.result() == Result.SKIPPED && !allowedSkips.contains(test.id())) {
+                    || test.result() == Result.SKIPPED
+                            && !allowedSkips.contains(test.id())
+                            && !test.message().equals(OUT_OF_TURN)) {
                 problems.add(test.result() + ": " + test.id() + ": " + test.message());
             }
         }

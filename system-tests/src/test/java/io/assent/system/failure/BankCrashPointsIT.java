@@ -7,6 +7,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
+import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @SystemTest
 @Sampled
+@Rotating
 class BankCrashPointsIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

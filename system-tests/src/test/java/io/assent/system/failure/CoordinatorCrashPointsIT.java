@@ -7,6 +7,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
+import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.Timeouts;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @SystemTest
 @Sampled
+@Rotating
 class CoordinatorCrashPointsIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

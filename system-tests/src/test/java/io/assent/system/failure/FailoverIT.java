@@ -9,6 +9,7 @@ import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
+import io.assent.system.Rotating;
 import io.assent.system.TestJars;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Kills the leading coordinator under load. */
 @SystemTest
+@Rotating
 class FailoverIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

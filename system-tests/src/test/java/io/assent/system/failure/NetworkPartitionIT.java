@@ -11,6 +11,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
+import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("U5")
 @SystemTest
 @Sampled
+@Rotating
 class NetworkPartitionIT {
 
     /** The number of lookups that must leave an in-doubt branch unresolved. */

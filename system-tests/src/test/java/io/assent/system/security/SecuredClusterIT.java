@@ -17,6 +17,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.LookupRequest;
+import io.assent.system.Rotating;
 import io.assent.system.Timeouts;
 import io.assent.transport.BearerToken;
 import io.assent.transport.RotatingSecret;
@@ -55,6 +56,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Verifies the threat model of the manual, and that a {@link SecuredCluster} commits while its credentials change. */
 @SystemTest
+@Rotating
 class SecuredClusterIT {
 
     private static final List<String> ACCOUNTS = List.of("ann", "bob");
