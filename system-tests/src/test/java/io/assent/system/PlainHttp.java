@@ -39,6 +39,13 @@ public final class PlainHttp {
         return send(request);
     }
 
+    /** Sends a JSON body with any method. */
+    public static HttpResponse<String> send(String method, String url, String json) throws IOException {
+        return send(HttpRequest.newBuilder(URI.create(url))
+                .header("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(json)));
+    }
+
     private static HttpResponse<String> send(HttpRequest.Builder request) throws IOException {
         try {
             return CLIENT.send(request.timeout(Duration.ofSeconds(70)).build(), HttpResponse.BodyHandlers.ofString());

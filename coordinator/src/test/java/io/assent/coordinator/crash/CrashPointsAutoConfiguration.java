@@ -1,8 +1,11 @@
 package io.assent.coordinator.crash;
 
+import io.assent.coordinator.catalog.ReplicaHost;
 import io.assent.coordinator.leader.Delivery;
 import io.assent.coordinator.leader.Logs;
 import java.nio.file.Path;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
@@ -24,12 +27,15 @@ public class CrashPointsAutoConfiguration {
     }
 
     @Bean
-    static BeanPostProcessor crashingSeams(CrashPoints points) {
+    static BeanPostProcessor crashingSeams(CrashPoints points, @Qualifier("logs") ObjectProvider<Logs> node) {
         return new BeanPostProcessor() {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
                 if (name.equals("logs") && bean instanceof Logs logs) {
                     return new CrashingLogs(logs, points);
+                }
+                if (bean instanceof ReplicaHost host) {
+                    return new CrashingHost(host, points, () -> node.getObject().hosted());
                 }
                 return name.equals("lanes") && bean instanceof Delivery delivery
                         ? new CrashingDelivery(delivery, points)

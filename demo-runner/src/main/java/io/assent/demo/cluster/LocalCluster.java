@@ -14,7 +14,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Three coordinators and two banks, each a process of its own. They listen on free loopback ports by default. */
+/** Coordinators and two banks, each a process of its own. By default, there are three coordinators on free loopback ports. */
 public final class LocalCluster implements AutoCloseable {
 
     private static final Duration MAX_THROTTLE = Duration.ofSeconds(3);
@@ -65,9 +65,26 @@ public final class LocalCluster implements AutoCloseable {
             Path directory,
             Databases databases,
             Function<String, Host> hosts) {
+        this(Coordinators.create(coordinator, directory, hosts), bank, databases, directory, hosts);
+    }
+
+    /**
+     * Creates a cluster around given coordinators. The list may change later, but the banks are configured with the
+     * coordinators that it has now.
+     */
+    public LocalCluster(List<Server> coordinators, List<String> bank, Path directory) {
+        this(coordinators, bank, Databases.EMBEDDED, directory, name -> Host.LOOPBACK);
+    }
+
+    private LocalCluster(
+            List<Server> coordinators,
+            List<String> bank,
+            Databases databases,
+            Path directory,
+            Function<String, Host> hosts) {
         this.directory = directory;
         this.hosts = hosts;
-        this.coordinators = Coordinators.create(coordinator, directory, hosts);
+        this.coordinators = coordinators;
         this.databases = List.of(databases.create(0, "bank-a", directory), databases.create(1, "bank-b", directory));
         // Only one bank requests early votes, so that both commit paths are in use at every kill.
         this.banks = List.of(

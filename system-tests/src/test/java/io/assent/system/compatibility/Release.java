@@ -18,7 +18,7 @@ import org.springframework.util.FileSystemUtils;
  * An earlier release, identified by its commit. Its jars are built from the Git history on first use and kept under
  * {@code target/releases}.
  */
-record Release(String commit) {
+public record Release(String commit) {
 
     /** Holds two text files for each release: {@code <commit>.api} and {@code <commit>.txt}. */
     private static final Path RECORDS = Path.of("src", "test", "resources", "released");
@@ -28,7 +28,7 @@ record Release(String commit) {
     /** The static analysis of a release's build. It has passed once, changes no class file, and doubles the build time. */
     private static final Pattern ANALYSIS = Pattern.compile("<arg>-(Xplugin|J).*</arg>|<fork>true</fork>");
 
-    static List<Release> all() throws IOException {
+    public static List<Release> all() throws IOException {
         try (Stream<Path> files = Files.list(RECORDS)) {
             return files.map(file -> String.valueOf(file.getFileName()).replaceFirst("\\..*", ""))
                     .distinct()
@@ -96,12 +96,12 @@ record Release(String commit) {
         ExtractedJar.extract(checkout.resolve("sample-bank/target/assent-bank.jar"), checkout.resolve("bank"));
     }
 
-    Path coordinatorJar() throws IOException {
+    public Path coordinatorJar() throws IOException {
         return checkout().resolve("coordinator/target/assent-coordinator.jar");
     }
 
     /** Returns the bank as it was released, with its own SDK and libraries. */
-    ExtractedJar bank() throws IOException {
+    public ExtractedJar bank() throws IOException {
         return new ExtractedJar(checkout().resolve("bank/assent-bank.jar"), List.of());
     }
 

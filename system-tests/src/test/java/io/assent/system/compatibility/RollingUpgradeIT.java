@@ -6,6 +6,8 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.state.ClusterVersion;
+import io.assent.system.Rotating;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** Upgrades the coordinators of a release under load, rolls back, upgrades again and raises the cluster version. */
 @SystemTest
+@Rotating
 class RollingUpgradeIT {
 
     private static final String INSTALLED_BY_CURRENT = "Installed the leader's snapshot";
@@ -63,7 +66,7 @@ class RollingUpgradeIT {
 
         cluster.replace(0, current);
         assertThat(cluster.raiseVersion(0).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
-        cluster.awaitVersion(0, 1);
+        cluster.awaitVersion(0, ClusterVersion.LATEST);
         load.verify();
         assertReleaseRefusesTheData(0);
     }
@@ -117,7 +120,7 @@ class RollingUpgradeIT {
         assertThat(cluster.raiseVersion(node).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
         cluster.process(node).kill();
         cluster.start(node, current);
-        cluster.awaitVersion(witness, 1);
+        cluster.awaitVersion(witness, ClusterVersion.LATEST);
         assertThat(cluster.raiseVersion(witness).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
         cluster.awaitSnapshot(cluster.leader(witness));
     }
@@ -142,12 +145,12 @@ class RollingUpgradeIT {
         String join = "--assent.cluster.join=" + cluster.urls().get(witness);
 
         cluster.launch(node, released, join);
-        cluster.awaitLog(node, "the cluster has version 1");
+        cluster.awaitLog(node, "the cluster has version " + ClusterVersion.LATEST);
         cluster.process(node).kill();
 
         cluster.start(node, current, join);
         cluster.awaitLog(node, INSTALLED_BY_CURRENT);
-        assertThat(cluster.dataOf(node).resolve("node")).content().contains("version=1");
+        assertThat(cluster.dataOf(node).resolve("node")).content().contains("version=" + ClusterVersion.LATEST);
     }
 
     private void assertReleaseRefusesTheData(int node) {

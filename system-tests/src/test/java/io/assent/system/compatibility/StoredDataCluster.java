@@ -3,6 +3,7 @@ package io.assent.system.compatibility;
 import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.LedgerAudit;
+import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.participant.LocalBranches;
@@ -12,6 +13,7 @@ import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.TransactionView;
+import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
@@ -113,11 +115,27 @@ final class StoredDataCluster implements AutoCloseable {
 
     /** Takes a backup of the coordinator's only group. */
     void backUp(Path backups) throws IOException {
-        byte[] backup = http.post()
-                .uri(coordinator.url() + "/v1/cluster/groups/0/snapshot")
+        for (int group = 0; group < read("/v1/cluster").path("groups").size(); group++) {
+            byte[] backup = http.post()
+                    .uri(coordinator.url() + "/v1/cluster/groups/" + group + "/snapshot")
+                    .retrieve()
+                    .requiredBody(byte[].class);
+            Files.write(Files.createDirectories(backups).resolve("group-" + group + ".backup"), backup);
+        }
+    }
+
+    /** Adds a second group, to which the slot of the fixed idempotency key moves. */
+    void addGroup() {
+        http.patch()
+                .uri(coordinator.url() + "/v1/cluster")
+                .contentType(MediaType.APPLICATION_JSON)
+                .body(Map.of("groups", 2))
                 .retrieve()
-                .requiredBody(byte[].class);
-        Files.write(Files.createDirectories(backups).resolve("group-0.backup"), backup);
+                .toBodilessEntity();
+        Polling.until(
+                "the slots have moved",
+                Timeouts.CONDITION,
+                () -> read("/v1/cluster/layout").path("settled").asBoolean());
     }
 
     /** Returns the body of a GET request to the coordinator. */

@@ -143,6 +143,11 @@ class StoredDataIT {
             cluster.coordinator()
                     .start(
                             StoredDataCluster.MAX_LOG_RETENTION,
+                            "--assent.cluster.groups="
+                                    + Objects.requireNonNull(old.resolve(StoredData.BACKUPS)
+                                                    .toFile()
+                                                    .list())
+                                            .length,
                             "--assent.cluster.restore=" + old.resolve(StoredData.BACKUPS));
             cluster.awaitReady(cluster.coordinator());
 

@@ -68,6 +68,7 @@ final class StoredDataWriter {
         try (cluster) {
             storeExpiredTransaction();
             storeFinishedTransactions();
+            cluster.addGroup();
             cluster.backUp(directory.resolve(StoredData.BACKUPS));
             // The history is written in the background, at most a second after a transaction ends.
             Polling.pause(Duration.ofSeconds(3));

@@ -4,6 +4,7 @@ import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.ServerGroup;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -147,7 +148,7 @@ final class UpgradeCluster implements AutoCloseable {
         return http.patch()
                 .uri(urls.get(node) + "/v1/cluster")
                 .contentType(MediaType.APPLICATION_JSON)
-                .body(Map.of("version", 1))
+                .body(Map.of("version", ClusterVersion.LATEST))
                 .retrieve()
                 .toEntity(String.class);
     }

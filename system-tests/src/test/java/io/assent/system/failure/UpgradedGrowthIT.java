@@ -1,0 +1,80 @@
+package io.assent.system.failure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.demo.cluster.LocalCluster;
+import io.assent.launcher.Jvm;
+import io.assent.protocol.FullTierTest;
+import io.assent.system.TestJars;
+import io.assent.system.compatibility.Release;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Upgrades clusters that a release has created, and grows them while the banks of that release transfer money. */
+@FullTierTest
+class UpgradedGrowthIT {
+
+    /** On H2, a released SDK can miss its own commit of a recovered branch unless the application sets this. */
+    private static final String NO_RESULT_REUSE =
+            "-Dspring.datasource.hikari.connection-init-sql=SET OPTIMIZE_REUSE_RESULTS 0";
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    static Stream<Arguments> clusters() throws IOException {
+        return Release.all().stream().flatMap(release -> Stream.of(1, 3).map(size -> Arguments.of(release, size)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("clusters")
+    void anUpgradedClusterGrows(Release release, int size) throws Exception {
+        String[] first = IntStream.rangeClosed(1, size).mapToObj(i -> "n" + i).toArray(String[]::new);
+        try (ChangingCluster nodes =
+                new ChangingCluster(directory, TestJars.coordinator().program())) {
+            for (String id : first) {
+                nodes.define(id, Jvm.jar(release.coordinatorJar()), size == 1 ? List.of() : nodes.listing(first));
+            }
+            try (LocalCluster cluster =
+                    new LocalCluster(nodes.members(), release.bank().program(NO_RESULT_REUSE), directory)) {
+                ClusterWorkload workload = ClusterWorkload.prepare(cluster, ClusterWorkload.ALL_PROTOCOLS);
+                nodes.addKeys(20);
+                workload.underLoad(() -> {
+                    ClusterWorkload.ALL_PROTOCOLS.forEach(workload::awaitTransferUnder);
+                    for (String id : first) {
+                        nodes.start(id, size == 1 ? nodes.addressesOf(id) : nodes.listing(first));
+                        nodes.awaitReady();
+                    }
+                    grow(nodes, size);
+                    ClusterWorkload.ALL_PROTOCOLS.forEach(workload::awaitTransferUnder);
+                });
+                nodes.verifyKeys();
+                workload.verifyFinalState();
+            }
+        }
+    }
+
+    private static void grow(ChangingCluster nodes, int size) {
+        assertThat(nodes.send("PATCH", "/v1/cluster", "{\"groups\":2}").body()).contains("requires version 2");
+        nodes.raiseVersion();
+        if (size == 1) {
+            nodes.join("n2", "n3");
+        } else {
+            nodes.join("n4");
+            // The banks keep the address of n1, which goes on forwarding.
+            nodes.drain("n1");
+        }
+        List<String> hosts = size == 1 ? List.of("n1", "n2", "n3") : List.of("n2", "n3", "n4");
+        assertThat(nodes.resize("groups", 2).groups()).hasSize(2).allSatisfy(group -> {
+            assertThat(group.nodes()).isEqualTo(hosts);
+            assertThat(group.slots()).isEqualTo(8192);
+        });
+    }
+}
