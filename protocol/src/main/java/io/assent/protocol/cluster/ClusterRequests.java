@@ -161,18 +161,28 @@ public final class ClusterRequests {
         if (change == null || !group.nodes().contains(lost)) {
             return group;
         }
-        List<String> dead = catalog.nodesIn(State.LOST);
-        long live = group.nodes().stream().filter(node -> !dead.contains(node)).count();
-        boolean needed = 2 * live <= group.nodes().size() && !dead.contains(change.node());
-        return group.withChange(new Change(catalog.epoch() + 1, change.node(), change.adds() || needed));
+        boolean adds = change.adds() || isNeededForMajority(catalog, group, change.node());
+        return group.withChange(new Change(catalog.epoch() + 1, change.node(), adds));
     }
 
-    /** Takes a node out of all targets, and reverses the additions to it, which may never complete. */
+    /** Returns whether the changing replica is live, and the group's other replicas have no live majority. */
+    private static boolean isNeededForMajority(Catalog catalog, GroupPlacement group, String changing) {
+        List<String> dead = catalog.nodesIn(State.LOST);
+        long live = group.nodes().stream().filter(node -> !dead.contains(node)).count();
+        return 2 * live <= group.nodes().size() && !dead.contains(changing);
+    }
+
+    /**
+     * Takes a node out of all targets. Reverses the additions to it, which may never complete, unless a group needs the
+     * replica for its majority.
+     */
     private static Catalog withdraw(Catalog catalog, ClusterNode node) {
         Catalog next = Placement.retarget(catalog.withNode(node), null);
         Change removal = new Change(catalog.epoch() + 1, node.id(), false);
         return next.withGroups(next.groups().stream()
-                .map(group -> group.isChanging(node.id()) ? group.withChange(removal) : group)
+                .map(group -> group.isChanging(node.id()) && !isNeededForMajority(next, group, node.id())
+                        ? group.withChange(removal)
+                        : group)
                 .toList());
     }
 

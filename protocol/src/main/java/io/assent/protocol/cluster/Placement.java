@@ -31,6 +31,7 @@ public final class Placement {
     /** The zone of each node that may host replicas. Nodes without a zone share the empty name. */
     private final Map<String, String> zones = new TreeMap<>();
 
+    private final Map<String, List<String>> nodesByZone = new TreeMap<>();
     private final Map<String, Integer> load = new TreeMap<>();
     private final List<List<String>> targets = new ArrayList<>();
 
@@ -41,6 +42,8 @@ public final class Placement {
                 zones.put(node.id(), Objects.requireNonNullElse(node.zone(), ""));
             }
         }
+        zones.forEach((node, zone) ->
+                nodesByZone.computeIfAbsent(zone, any -> new ArrayList<>()).add(node));
         for (GroupPlacement group : catalog.groups()) {
             targets.add(new ArrayList<>());
             group.target().stream().filter(zones::containsKey).forEach(node -> add(targets.size() - 1, node));
@@ -113,7 +116,11 @@ public final class Placement {
     private boolean canUseMoreZones(int group) {
         List<String> target = targets.get(group);
         int most = target.stream().mapToInt(node -> inZoneOf(group, node)).max().orElse(0);
-        return most > 1 && outsiders(group).anyMatch(node -> inZoneOf(group, node) < most - 1);
+        return most > 1
+                && nodesByZone.values().stream().anyMatch(nodes -> {
+                    int used = inZoneOf(group, nodes.getFirst());
+                    return used < most - 1 && used < nodes.size();
+                });
     }
 
     private Stream<String> outsiders(int group) {

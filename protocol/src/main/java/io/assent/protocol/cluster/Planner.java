@@ -146,17 +146,21 @@ public final class Planner {
         return new SlotMove(catalog.epoch() + 1, new SlotRange(last.to() - count + 1, last.to()), source, target);
     }
 
-    /** Returns each group's slots minus its share. The remainder of the division stays with groups that have it. */
+    /**
+     * Returns each group's slots minus its share. Shares differ by at most one slot, and the larger ones go first to
+     * groups that already have that many.
+     */
     private static int[] surplusSlots(Catalog catalog) {
         int groups = catalog.groups().size();
         int[] surplus = catalog.slots().counts(groups);
-        int remainder = SlotRange.SLOTS % groups;
-        for (int group = 0; group < groups; group++) {
-            surplus[group] -= SlotRange.SLOTS / groups;
-            if (surplus[group] > 0 && remainder > 0) {
-                surplus[group]--;
-                remainder--;
-            }
+        Arrays.setAll(surplus, group -> surplus[group] - SlotRange.SLOTS / groups);
+        int[] larger = IntStream.concat(
+                        IntStream.range(0, groups).filter(group -> surplus[group] > 0),
+                        IntStream.range(0, groups).filter(group -> surplus[group] <= 0))
+                .limit(SlotRange.SLOTS % groups)
+                .toArray();
+        for (int group : larger) {
+            surplus[group]--;
         }
         return surplus;
     }

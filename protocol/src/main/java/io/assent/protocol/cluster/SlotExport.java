@@ -29,13 +29,14 @@ public record SlotExport(SlotMove move, GroupState state, int pageSize) {
 
     /**
      * Returns the record that releases the slots after a part that the target has acquired, or empty if the move is
-     * complete.
+     * complete. That is also the case if the source has started a later move.
      *
      * @param acquired the result of {@link #released}, or null if that was empty
      */
     public Optional<LogRecord.Released> nextRelease(@Nullable SlotPart acquired) {
         int from = acquired == null ? move.slots().from() : acquired.slots().to() + 1;
-        if (from > move.slots().to()) {
+        SlotPart latest = state.cluster().released();
+        if (from > move.slots().to() || (latest != null && latest.epoch() > move.epoch())) {
             return Optional.empty();
         }
         List<SlotKey> keys = state.keys(new SlotRange(from, move.slots().to()), null, pageSize);

@@ -97,7 +97,9 @@ public record ClusterState(
         HomeHorizons next = homes.including(
                 foreign.stream().map(key -> key.transaction().group()).toList());
         facts.forgetImported(next);
-        foreign.forEach(key -> facts.putKey(key.key(), new GroupState.KeyedBegin(key.transaction(), "")));
+        foreign.stream()
+                .filter(key -> !next.hasExpired(key.transaction(), Horizon.NONE))
+                .forEach(key -> facts.putKey(key.key(), new GroupState.KeyedBegin(key.transaction(), "")));
         return page.last()
                 ? new ClusterState(catalog, placed, add(owned, page.part().slots()), released, page.part(), null, next)
                 : new ClusterState(catalog, placed, slots, released, acquired, cursorAfter(page), next);

@@ -37,6 +37,10 @@ class LogRecordCodecTest {
             Vote.READ_ONLY);
 
     static Stream<LogRecord> records() {
+        return Stream.concat(recordsBeforeVersion2(), ClusterCodecTest.records());
+    }
+
+    private static Stream<LogRecord> recordsBeforeVersion2() {
         return Stream.of(
                 GroupScript.founding(Births.INCARNATION, 7),
                 GroupScript.founding(List.of()),
