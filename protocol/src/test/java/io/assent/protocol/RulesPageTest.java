@@ -21,13 +21,13 @@ class RulesPageTest {
 
     /** An id such as L8 in a comment, in a string, or at the end of a test's name. V alone would be a type parameter. */
     private static final Pattern CITED_RULE =
-            Pattern.compile("(?<![A-Za-z0-9])([GLUPTQRDFI][0-9]{1,2})(?![A-Za-z0-9])|(?<=[_\"])(V)\\b");
+            Pattern.compile("(?<![A-Za-z0-9])([GLUPTQRDEFI][0-9]{1,2})(?![A-Za-z0-9])|(?<=[_\"])(V)\\b");
 
     /** A table or section such as 1.7; those of an RFC, or of a paper with its year, are others. */
     private static final Pattern CITED_SECTION =
             Pattern.compile("[TtSs](?:able|ection)s? (?<!\\d{4},? \\w{5,8} )(\\d(?:\\.\\d)?)(?!\\.?\\d)");
 
-    private static final Pattern RULE = Pattern.compile("(?m)^\\| ([GLUPTQRDFI][0-9]{1,2}|V) \\|");
+    private static final Pattern RULE = Pattern.compile("(?m)^\\| ([GLUPTQRDEFI][0-9]{1,2}|V) \\|");
 
     private static final Pattern TAG = Pattern.compile("@Tag\\(\"([\\w.]+)\"\\)");
     private static final Pattern SECTION = Pattern.compile("(?m)^##+ (\\d(?:\\.\\d)?) ");
