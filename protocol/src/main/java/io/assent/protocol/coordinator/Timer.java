@@ -4,7 +4,7 @@ package io.assent.protocol.coordinator;
 public enum Timer {
     /** The transaction's deadline. */
     DEADLINE,
-    /** The end of the period during which ABORT is retried for members that do not reply. */
+    /** The end of the wait for members to acknowledge ABORT. The delivery of the message may continue afterwards. */
     ABORT_NOTICE,
     /** The end of the wait for all members to acknowledge PRE_COMMIT. Those that have are then sent COMMIT. */
     PRE_COMMIT_NOTICE,
