@@ -152,6 +152,8 @@ class ClusterChangeTest {
         });
         assertThat(api.patch(CLUSTER, "{'groups':1}").expect(409).text("/detail"))
                 .contains("cannot be lowered");
+        assertThat(api.patch(CLUSTER, "{'groups':1000}").expect(409).text("/detail"))
+                .contains("the maximum is 64 per node");
         assertAudited(output, "An operator resizes the cluster: groups=2 replicas=unchanged");
     }
 

@@ -12,21 +12,18 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 final class Rotation implements ExecutionCondition {
 
-    static final List<String> CLASSES = List.of(
-            "BankCrashPointsIT",
-            "CoordinatorCrashPointsIT",
-            "FailoverIT",
-            "NetworkPartitionIT",
-            "RollingUpgradeIT",
-            "ScalingIT",
-            "SecuredClusterIT");
+    /** Each run has one class of each list, so that it always visits some crash points. */
+    private static final List<List<String>> TURNS = List.of(
+            List.of("BankCrashPointsIT", "CoordinatorCrashPointsIT", "ScalingIT"),
+            List.of("FailoverIT", "NetworkPartitionIT", "RollingUpgradeIT", "SecuredClusterIT"));
 
-    private static final int CLASSES_PER_RUN = 2;
+    static final List<String> CLASSES = TURNS.stream().flatMap(List::stream).toList();
 
     /** Chooses with a seed of its own. Otherwise a class would run only with the samples that select it. */
     static List<String> chosenBy(Sample sample) {
         String commit = sample.seed().matches("[0-9a-f]{7,}") ? sample.seed().substring(0, 7) : sample.seed();
-        return sample.isWhole() ? CLASSES : new Sample("rotation " + commit).choose(CLASSES_PER_RUN, CLASSES);
+        Sample own = sample.isWhole() ? sample : new Sample("rotation " + commit);
+        return TURNS.stream().flatMap(turn -> own.choose(1, turn).stream()).toList();
     }
 
     @Override

@@ -75,6 +75,11 @@ public final class CatalogBootstrap {
         if (catalog != null && (catalog.isStored() || joins)) {
             layout.adopt(catalog);
         }
+        if (joins && catalog == null && layout.isAlone()) {
+            throw new StartupRefusedException(
+                    layout.joinedThrough() + " is not a coordinator that can add nodes.",
+                    "Check assent.cluster.join. If the cluster runs an earlier release, upgrade it and raise its version first.");
+        }
         if (empty
                 && !joins
                 && catalog != null

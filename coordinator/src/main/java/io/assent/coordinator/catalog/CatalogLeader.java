@@ -51,6 +51,9 @@ final class CatalogLeader {
     /** The limit of a catalog as text after a request. With all later steps, it fits into a log entry and into a request. */
     private static final int MAX_CATALOG_CHARACTERS = 600_000;
 
+    /** Each replica needs threads and buffers. A node that runs out of them cannot start, and groups cannot be removed. */
+    private static final int MAX_REPLICAS_PER_NODE = 64;
+
     private static final int MAX_ATTEMPTS = 3;
     private static final Survey NO_REPORTS = new Survey(List.of());
 
@@ -122,6 +125,14 @@ final class CatalogLeader {
     }
 
     private static void requireRoom(Catalog before, Catalog after) {
+        int nodes = after.nodesIn(ClusterNode.State.ACTIVE).size();
+        if (replicasOf(after) > replicasOf(before)
+                && replicasOf(after) > MAX_REPLICAS_PER_NODE * nodes
+                && after.nodes().size() == before.nodes().size()) {
+            throw new UnsafeRequestException("The cluster would have " + replicasOf(after) + " replicas on " + nodes
+                    + " nodes, but the maximum is " + MAX_REPLICAS_PER_NODE
+                    + " per node. Request fewer groups, or add nodes first.");
+        }
         boolean grows = after.nodes().size() > before.nodes().size()
                 || after.groups().size() > before.groups().size()
                 || after.replicas() > before.replicas();
@@ -129,6 +140,12 @@ final class CatalogLeader {
             throw new UnsafeRequestException(
                     "The cluster's layout would be too large. Use shorter node IDs and addresses, or fewer nodes.");
         }
+    }
+
+    private static int replicasOf(Catalog catalog) {
+        return catalog.groups().stream()
+                .mapToInt(group -> group.target().size())
+                .sum();
     }
 
     private static boolean store(Log log, Catalog next) {
