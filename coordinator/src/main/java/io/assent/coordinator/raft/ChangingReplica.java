@@ -1,6 +1,9 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
+import io.assent.protocol.state.GroupPlacement;
+import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
@@ -14,10 +17,14 @@ import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.LeaderElectionManagementRequest;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.FileSystemUtils;
@@ -27,8 +34,10 @@ import org.springframework.util.ReflectionUtils;
  * Guards a replica while it is being added to its group or removed from it. Its own log then lags behind the group's
  * configuration, which Ratis handles wrongly in two cases.
  *
- * <p>If the log ends at a time when the replica was the only voter, Ratis elects it, although the group has long had
- * other members. Such a log is discarded (E9).
+ * <p>A node that returns to a group replays configurations from its earlier membership, in some of which it may be the
+ * only voter. Ratis would then elect it. A replica that starts empty therefore starts no election until it has applied
+ * the change's PLACEMENT record (E9). Ratis accepts that order only once the replica is open, so a log that ends at such
+ * a configuration is discarded beforehand.
  *
  * <p>If the log does not list the replica in both halves of the configuration, Ratis lets it vote only after a leader has
  * contacted it. A group of two cannot elect that leader without its vote. The replica is therefore activated when it has
@@ -44,11 +53,31 @@ final class ChangingReplica {
     /** Exists while a log is being discarded, so that a restart completes that. */
     private static final String DISCARDING = "discarding";
 
+    /** Exists from the creation of an empty replica until it has applied the PLACEMENT record. */
+    private static final String COPYING = "copying";
+
+    private final Path copyingFlag;
+    private boolean copying;
+    private boolean paused;
     private long nextIndex = -1;
     private long unchangedSince;
 
+    /** Creates the guard for a replica that has been {@linkplain #prepare prepared}, or that is not changing. */
+    ChangingReplica(GroupFiles files) {
+        copyingFlag = files.directory().resolve(COPYING);
+        copying = Files.exists(copyingFlag);
+    }
+
+    /** Prepares the directory of a changing replica, before Ratis opens it. */
+    static void prepare(GroupFiles files, String replica) throws IOException {
+        if (!Files.isDirectory(files.membership().directory())) {
+            DurableFiles.write(Files.createDirectories(files.directory()).resolve(COPYING), "");
+        }
+        discardIfOnlyVoter(files, replica);
+    }
+
     /** Empties the replica's directory, except for its vote, if it would start as the only voter. */
-    static void discardIfOnlyVoter(GroupFiles files, String replica) throws IOException {
+    private static void discardIfOnlyVoter(GroupFiles files, String replica) throws IOException {
         Path flag = files.directory().resolve(DISCARDING);
         Path current = files.membership().directory();
         if (!Files.isDirectory(current) || !Files.exists(flag) && !isOnlyVoter(files.membership(), replica)) {
@@ -67,6 +96,7 @@ final class ChangingReplica {
             }
             DurableFiles.forceDirectory(directory);
         }
+        DurableFiles.write(files.directory().resolve(COPYING), "");
         Files.delete(flag);
         DurableFiles.forceDirectory(files.directory());
     }
@@ -86,8 +116,41 @@ final class ChangingReplica {
         return voters.size() == 1 && voters.getFirst().getId().toStringUtf8().equals(replica);
     }
 
-    /** Lets a replica vote that has waited in vain for a leader. Must be called periodically, by one thread. */
-    void activateIfAbandoned(RaftServer.Division division) {
+    /**
+     * Updates the guard. Must be called as soon as the replica is open, and then periodically.
+     *
+     * @param change the change that adds or removes this replica, or null if there is none
+     */
+    synchronized void check(RaftServer.Division division, GroupPlacement.@Nullable Change change, GroupState state)
+            throws IOException {
+        LogRecord.Placed placed = state.cluster().placed();
+        if (copying && (change == null || placed != null && placed.epoch() >= change.epoch())) {
+            Files.deleteIfExists(copyingFlag);
+            DurableFiles.forceDirectory(copyingFlag.resolveSibling("."));
+            copying = false;
+        }
+        if (change != null) {
+            activateIfAbandoned(division);
+        }
+        if (paused != copying && division.getInfo().getLifeCycleState().isRunning()) {
+            setPaused(division, copying);
+        }
+    }
+
+    private void setPaused(RaftServer.Division division, boolean pause) {
+        RaftGroupId group = division.getMemberId().getGroupId();
+        var request = pause
+                ? LeaderElectionManagementRequest.newPause(ClientId.randomId(), division.getId(), group, 0)
+                : LeaderElectionManagementRequest.newResume(ClientId.randomId(), division.getId(), group, 0);
+        if (RatisCall.failureOf(() -> division.getRaftServer().leaderElectionManagementAsync(request))
+                .join()
+                .isEmpty()) {
+            paused = pause;
+        }
+    }
+
+    /** Lets a replica vote that has waited in vain for a leader. */
+    private void activateIfAbandoned(RaftServer.Division division) {
         long next = division.getRaftLog().getNextIndex();
         if (next != nextIndex) {
             nextIndex = next;

@@ -59,8 +59,9 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private final StalenessEstimator freshness = new StalenessEstimator();
     private final Object leadershipLock = new Object();
     private final LogWatermark watermark = new LogWatermark();
-    private final ChangingReplica changing = new ChangingReplica();
+
     private volatile @Nullable GroupFiles files;
+    private volatile @Nullable ChangingReplica changing;
     private volatile RaftServer.@Nullable Division division;
     private volatile @Nullable Listener listener;
     private volatile boolean accepting = true;
@@ -154,6 +155,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     /** Sets the location of the group's files. Called before Ratis opens the group. */
     void useFiles(GroupFiles groupFiles) {
         files = groupFiles;
+        changing = new ChangingReplica(groupFiles);
     }
 
     private GroupFiles files() {
@@ -172,8 +174,20 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     /** Starts accepting batches. Called once Ratis is running the group. */
     void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashHandler) {
         division = opened;
+        guardChange(opened);
         submitter.start(crashHandler);
         verifyLeadership(opened);
+    }
+
+    private void guardChange(RaftServer.Division current) {
+        GroupPlacement placement = node.topology().placement(group);
+        try {
+            Objects.requireNonNull(changing)
+                    .check(current, placement.isChanging(node.topology().self()) ? placement.change() : null, state());
+        } catch (IOException e) {
+            // The directory is gone if the replica has just been removed.
+            LOG.debug("Failed to update the guard of a changing replica, will retry: group={}", group.number(), e);
+        }
     }
 
     /** Sets whether this replica accepts batches while it is the leader. */
@@ -188,9 +202,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         if (current == null || !current.getInfo().isAlive()) {
             return;
         }
-        if (node.topology().placement(group).isChanging(node.topology().self())) {
-            changing.activateIfAbandoned(current);
-        }
+        guardChange(current);
         verifyLeadership(current);
         freshness.sample(lastIndex(current));
         TermIndex applied = machine.getLastAppliedTermIndex();

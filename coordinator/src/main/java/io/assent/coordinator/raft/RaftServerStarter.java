@@ -189,7 +189,7 @@ final class RaftServerStarter {
     void openGroup(RaftServer server, GroupLog log, DataDirectory directory, boolean replaces) throws IOException {
         GroupFiles files = GroupFiles.in(directory.groupsDirectory(), log.group());
         if (topology.placement(log.group()).isChanging(topology.self())) {
-            ChangingReplica.discardIfOnlyVoter(files, localReplica.id());
+            ChangingReplica.prepare(files, localReplica.id());
         }
         files.checkVote(0); // Ratis parses this file before the other checks can run.
         log.useFiles(files);

@@ -3,12 +3,14 @@ package io.assent.coordinator.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.leader.Log;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.cluster.Placement;
 import io.assent.protocol.cluster.ReplicaChange;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.GroupPlacement;
+import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.SlotTable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,10 +94,30 @@ class ReplicaChangeTest {
     }
 
     @Test
-    void aNewReplicaThatMissedItsAdditionStillVotes() throws IOException {
-        Path early = directory.resolve("early");
-        FileSystemUtils.copyRecursively(cluster.dataDir(1).resolve("raft"), early);
+    void aReplicaThatIsStillBeingCopiedStartsNoElection() {
         Catalog catalog = adding("n2", "n1");
+        add(catalog);
+        // Ratis would activate n2, which its log lists. Its copy is incomplete, because nobody has logged PLACEMENT.
+        RaftNode copy = start(2, catalog);
+        RaftServer.Division division =
+                Objects.requireNonNull(((GroupLog) copy.hosted().getFirst()).division());
+        await().atMost(PATIENCE).until(() -> division.getInfo().isCandidate());
+
+        assertThat(Thread.getAllStackTraces().keySet())
+                .noneMatch(thread -> thread.getName().matches("n2@.*LeaderElection.*"));
+
+        RaftNode first = start(1, catalog);
+        await().atMost(PATIENCE).until(() -> first.voters(0).isPresent());
+        Log log = first.hosted().getFirst();
+        log.append(new Log.BatchId(1), log.leadership().term(), List.of(new LogRecord.Placed(1, List.of("n1", "n2"))));
+        await().atMost(PATIENCE).until(() -> {
+            var unused = log.handOver(any -> true);
+            return copy.voters(0).isPresent();
+        });
+    }
+
+    /** Adds n2 to the voters, and stops both nodes. */
+    private void add(Catalog catalog) {
         RaftNode first = start(1, catalog);
         start(2, catalog);
         await().atMost(PATIENCE).until(() -> {
@@ -105,6 +127,14 @@ class ReplicaChangeTest {
                     .isPresent();
         });
         stopAll();
+    }
+
+    @Test
+    void aNewReplicaThatMissedItsAdditionStillVotes() throws IOException {
+        Path early = directory.resolve("early");
+        FileSystemUtils.copyRecursively(cluster.dataDir(1).resolve("raft"), early);
+        Catalog catalog = adding("n2", "n1");
+        add(catalog);
         FileSystemUtils.deleteRecursively(cluster.dataDir(2).resolve("raft"));
         FileSystemUtils.copyRecursively(early, cluster.dataDir(2).resolve("raft"));
 
