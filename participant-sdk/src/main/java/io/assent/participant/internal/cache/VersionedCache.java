@@ -167,8 +167,8 @@ final class VersionedCache implements Cache {
     /** Invalidates one key, or all keys if it is null. Unlike {@code evict} and {@code clear}, these calls block. */
     void invalidateNow(@Nullable String key) {
         if (key == null) {
+            // The values become unreachable. Clearing them too would wait for loads in progress.
             versions.invalidate();
-            values.invalidate();
         } else {
             versions.evictIfPresent(key);
         }
