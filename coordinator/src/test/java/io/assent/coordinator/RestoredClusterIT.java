@@ -8,6 +8,7 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -67,7 +68,7 @@ class RestoredClusterIT {
                                 .getFirst()
                                 .state()
                                 .version()
-                        == 1);
+                        == ClusterVersion.LATEST);
     }
 
     @AfterEach
@@ -159,10 +160,12 @@ class RestoredClusterIT {
 
         for (int number = 2; number <= 3; number++) {
             nodes.start(number, "--assent.cluster.join=" + nodes.api(1).url());
-            assertThat(nodes.dataOf(number).resolve("node")).content().contains("format=3", "version=1");
+            assertThat(nodes.dataOf(number).resolve("node"))
+                    .content()
+                    .contains("format=3", "version=" + ClusterVersion.LATEST);
         }
         restoring.join();
-        assertThat(nodes.dataOf(1).resolve("node")).content().contains("format=3", "version=1");
+        assertThat(nodes.dataOf(1).resolve("node")).content().contains("format=3", "version=" + ClusterVersion.LATEST);
     }
 
     /** Holds two restoring nodes until both are about to open their web servers, so that each has missed the other. */
