@@ -3,133 +3,111 @@ package io.assent.benchmarks;
 import io.assent.benchmarks.growth.GrowthStage;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Machine;
+import io.assent.benchmarks.report.Page;
 import io.assent.benchmarks.report.Report;
-import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.retention.RetentionStage;
 import io.assent.benchmarks.scaling.ScalingStage;
-import io.assent.benchmarks.stage.BenchmarkFixture;
-import io.assent.benchmarks.stage.DatabaseStage;
+import io.assent.benchmarks.stage.FailoverStage;
+import io.assent.benchmarks.stage.OverloadStage;
 import io.assent.benchmarks.stage.PeerStage;
+import io.assent.benchmarks.stage.ProtocolStage;
 import io.assent.benchmarks.stage.Settings;
+import io.assent.benchmarks.stage.StartupStage;
+import io.assent.benchmarks.stage.TransferStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.springframework.util.FileSystemUtils;
 
-/** The program behind {@code benchmarks/run}. Starts a cluster, applies load and reports the results. */
+/** The program behind {@code benchmarks/run}. Runs each stage and reports its results. */
 public final class LoadGenerator {
 
     private final CommandLine line;
-    private final Settings settings;
-    private final Report report;
     private final Pinning pinning;
+    private final List<Report> reports = new ArrayList<>();
 
-    private LoadGenerator(CommandLine line, Report report) {
+    private LoadGenerator(CommandLine line) {
         this.line = line;
-        this.settings = line.settings();
-        this.report = report;
-        this.pinning = Pinning.detect(settings.pin());
+        this.pinning = Pinning.detect(line.common().pin());
     }
 
-    /** Exits with 2 if the command line is invalid, or with 1 if the run or a required check fails. */
+    /** Exits with 2 if the command line is invalid, or with 1 if a stage or a required check fails. */
     public static void main(String[] arguments) throws IOException {
-        Report report = new Report(System.out, System.err);
         CommandLine line;
         try {
             line = CommandLine.parse(arguments);
+            Path document = line.common().write();
+            if (document != null) {
+                line.stages().keySet().forEach(stage -> new Page(document).requireMarkers(stage.word()));
+            }
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage());
             System.exit(2);
             return;
         }
-        boolean ended = run(line, report);
-        report.writeTo(line.settings().figures());
-        System.err.println("The results are in " + line.settings().figures() + ".");
-        if (report.hasFailed()) {
-            System.err.println("A required check failed. See the table of targets.");
-        }
-        System.exit(ended && !report.hasFailed() ? 0 : 1);
+        System.exit(new LoadGenerator(line).runAll() ? 0 : 1);
     }
 
-    /** Returns whether all measurements completed. The process logs are kept if anything failed. */
-    private static boolean run(CommandLine line, Report report) throws IOException {
+    /** Returns whether all stages succeeded. A stage that fails does not stop the others. */
+    private boolean runAll() throws IOException {
+        Machine machine = new Machine();
+        pinning.moveGenerator();
+        boolean succeeded = true;
+        for (Map.Entry<Stage, Settings> stage : line.stages().entrySet()) {
+            succeeded &= run(stage.getKey(), stage.getValue(), machine);
+        }
+        System.err.println("The results are in " + line.common().figures() + ".");
+        return succeeded;
+    }
+
+    private boolean run(Stage stage, Settings settings, Machine machine) throws IOException {
+        long begin = System.nanoTime();
         Path directory = Files.createTempDirectory("assent-benchmarks");
+        Report report = new Report(System.out, System.err);
+        reports.add(report);
+        String conditions = machine.describe(directory);
+        boolean succeeded = false;
         try {
-            new LoadGenerator(line, report).run(directory);
-            if (report.needsLogs()) {
-                System.err.println("Logs and data are kept in " + directory + ".");
-            } else {
-                FileSystemUtils.deleteRecursively(directory);
-            }
-            return true;
+            measure(stage, settings, directory, report);
+            succeeded = !report.hasFailed();
         } catch (IllegalStateException | IllegalArgumentException | IOException e) {
             System.err.println(e.getMessage());
-            System.err.println("Logs and data are kept in " + directory + ".");
-            return false;
         }
-    }
-
-    private void run(Path directory) throws IOException {
-        long begin = System.nanoTime();
-        report.section("Conditions", conditions(directory));
-        pinning.moveGenerator();
-        try {
-            runStages(directory);
-            if (line.wants(CommandLine.GROWTH)) {
-                new GrowthStage(settings, pinning, directory).run(report);
-            }
-            if (line.wants(CommandLine.DATABASES)) {
-                new DatabaseStage(settings, pinning, directory).run(report);
-            }
-            if (line.wants(CommandLine.RETENTION)) {
-                new RetentionStage(settings, pinning, directory).run(report);
-            }
-            if (line.wants(CommandLine.SCALING)) {
-                new ScalingStage(settings, pinning, directory).run(report);
-            }
-            if (line.wants(CommandLine.PEERS)) {
-                new PeerStage(settings, pinning, directory).run(report);
-            }
-        } finally {
-            report.targets();
-        }
-        report.section(
-                "Afterwards",
-                "Load average " + Machine.loadAverage() + "; all of this took "
-                        + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s.");
+        report.paragraph("Measured with `" + line.command(stage) + "` in "
+                + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s, " + conditions + ".");
+        report.printTargets();
+        Report.writeAll(reports, settings.figures());
         Path document = settings.write();
-        if (document != null) {
-            report.writeInto(document, line.marks());
+        if (!succeeded) {
+            System.err.println("The stage " + stage.word() + " failed"
+                    + (document == null ? "." : ", so its results were not written to " + document + "."));
+        } else if (document != null) {
+            new Page(document).update(stage.word(), report);
         }
+        if (succeeded && !report.needsLogs()) {
+            FileSystemUtils.deleteRecursively(directory);
+        } else {
+            System.err.println("Logs and data are kept in " + directory + ".");
+        }
+        return succeeded;
     }
 
-    private Table conditions(Path directory) throws IOException {
-        Table table = Machine.describe(directory);
-        table.row("coordinators", settings.nodes() + ", JVM options " + String.join(" ", settings.jvm()));
-        table.row("coordinator properties", settings.argument().isEmpty() ? "defaults" : settings.argument());
-        if (!line.stages().isEmpty()) {
-            table.row(
-                    "transactions",
-                    "two branches, among " + settings.endpoints() + " no-op participants in one process");
-        }
-        table.row(
-                "pinned",
-                pinning.works() ? "generator and no-op participants to core " + pinning.generator() : "nothing");
-        table.row("warm-up / ramp / window", settings.warmUp() + " / " + settings.ramp() + " / " + settings.window());
-        return table;
-    }
-
-    private void runStages(Path directory) throws IOException {
-        if (line.stages().isEmpty()) {
-            return;
-        }
-        try (BenchmarkFixture fixture =
-                BenchmarkFixture.start(settings, settings.cluster(pinning), directory, report)) {
-            fixture.warmUp(report);
-            for (var stage : line.stages()) {
-                stage.run(fixture, report);
-            }
+    private void measure(Stage stage, Settings settings, Path directory, Report report) throws IOException {
+        switch (stage) {
+            case PEERS -> new PeerStage(settings, pinning, directory).run(report);
+            case TRANSFERS -> new TransferStage(settings, pinning, directory).compareTransfers(report);
+            case ACTIONS -> new TransferStage(settings, pinning, directory).measureAction(report);
+            case OVERLOAD -> new OverloadStage(settings, pinning, directory).run(report);
+            case FAILOVER -> new FailoverStage(settings, pinning, directory).run(report);
+            case STARTUP -> new StartupStage(settings, pinning, directory).run(report);
+            case PROTOCOLS -> new ProtocolStage(settings, pinning, directory).run(report);
+            case GROWTH -> new GrowthStage(settings, pinning, directory).run(report);
+            case RETENTION -> new RetentionStage(settings, pinning, directory).run(report);
+            case SCALING -> new ScalingStage(settings, pinning, directory).run(report);
         }
     }
 }

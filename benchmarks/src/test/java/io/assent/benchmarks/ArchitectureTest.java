@@ -1,23 +1,14 @@
 package io.assent.benchmarks;
 
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
-/** Checks the architecture rules. Classes that JMH generates are excluded. */
-@AnalyzeClasses(packages = "io.assent.benchmarks", importOptions = ArchitectureTest.NotGenerated.class)
+/** Checks the architecture rules. */
+@AnalyzeClasses(packages = "io.assent.benchmarks")
 class ArchitectureTest {
-
-    static final class NotGenerated implements ImportOption {
-        @Override
-        public boolean includes(Location location) {
-            return !location.contains("/jmh_generated/");
-        }
-    }
 
     @ArchTest
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
@@ -30,12 +21,6 @@ class ArchitectureTest {
             "io.assent.benchmarks.process",
             "io.assent.launcher",
             "io.assent.protocol.api");
-
-    @ArchTest
-    static final ArchRule MICRO_MEASURES_THE_CORE = HouseRules.arrow(
-            "io.assent.benchmarks.micro..",
-            "the pure core is measured without anything around it",
-            "io.assent.protocol..");
 
     @ArchTest
     static final ArchRule COORDINATORS_ARE_MEASURED_FROM_OUTSIDE = HouseRules.arrow(

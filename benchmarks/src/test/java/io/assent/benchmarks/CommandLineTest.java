@@ -4,112 +4,78 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.benchmarks.bank.Engine;
-import io.assent.benchmarks.report.Report;
-import io.assent.benchmarks.stage.ClosedStage;
-import io.assent.benchmarks.stage.KillStage;
-import io.assent.benchmarks.stage.ProtocolStage;
 import io.assent.benchmarks.stage.Settings;
-import io.assent.benchmarks.stage.SoakStage;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CommandLineTest {
 
     @Test
-    void without_words_everything_is_measured() {
+    void without_a_stage_the_targets_are_measured() {
         CommandLine line = CommandLine.parse();
 
-        assertThat(line.stages()).hasSize(8);
-        assertThat(line.settings().callers()).containsExactly(1, 16, 64, 256);
-        assertThat(line.settings().write()).isNull();
+        assertThat(line.stages().keySet())
+                .containsExactly(Stage.PEERS, Stage.TRANSFERS, Stage.OVERLOAD, Stage.FAILOVER, Stage.STARTUP);
+        assertThat(line.common().callers()).containsExactly(1, 16, 64, 256);
+        assertThat(line.common().write()).isNull();
     }
 
     @Test
-    void words_choose_stages_which_keep_their_order() {
-        CommandLine line = CommandLine.parse("kill", "closed", "soak");
+    void stages_run_in_the_given_order_with_their_own_defaults() {
+        CommandLine line = CommandLine.parse("scaling", "transfers", "failover");
 
-        assertThat(line.stages()).hasExactlyElementsOfTypes(SoakStage.class, ClosedStage.class, KillStage.class);
+        assertThat(line.stages().keySet()).containsExactly(Stage.SCALING, Stage.TRANSFERS, Stage.FAILOVER);
+        assertThat(line.stages().values()).extracting(Settings::nodes).containsExactly(3, 1, 3);
+        assertThat(line.stages().values()).extracting(Settings::rounds).containsExactly(3, 3, 5);
+        assertThat(line.stages().get(Stage.SCALING).jvm()).contains("-XX:TieredStopAtLevel=1");
     }
 
     @Test
-    void protocols_are_compared_only_when_that_is_asked_for_and_have_their_own_place() {
-        CommandLine line = CommandLine.parse("protocols");
+    void databases_is_another_name_for_transfers() {
+        CommandLine line = CommandLine.parse("databases", "--engines=postgres", "--nodes=3");
 
-        assertThat(line.stages()).hasExactlyElementsOfTypes(ProtocolStage.class);
-        assertThat(line.marks()).isEqualTo(Report.Marks.PROTOCOLS);
-        assertThat(CommandLine.parse("protocols", "closed").marks()).isEqualTo(Report.Marks.FIGURES);
-        assertThat(CommandLine.parse().marks()).isEqualTo(Report.Marks.FIGURES);
-        assertThat(CommandLine.parse().wants("protocols")).isFalse();
+        assertThat(line.stages()).containsOnlyKeys(Stage.TRANSFERS);
+        assertThat(line.common().engines()).containsExactly(Engine.POSTGRES);
+        assertThat(line.common().nodes()).isEqualTo(3);
     }
 
     @Test
-    void growth_has_coordinators_of_its_own_and_less_of_everything_when_it_is_to_be_quick() {
-        CommandLine line = CommandLine.parse("growth", "--quick");
+    void an_option_overrides_quick_which_overrides_the_defaults_of_a_stage() {
+        CommandLine line = CommandLine.parse("growth", "--quick", "--window=7s", "--write=page.md");
 
-        assertThat(line.stages()).isEmpty();
-        assertThat(line.wants(CommandLine.GROWTH)).isTrue();
-        assertThat(line.marks()).isEqualTo(Report.Marks.GROWTH);
-        assertThat(line.settings().inDoubt()).isEqualTo(10_000);
-        assertThat(CommandLine.parse("growth").settings().inDoubt()).isEqualTo(100_000);
-        assertThat(CommandLine.parse("growth").settings().finished()).isEqualTo(1_000_000);
-        assertThat(CommandLine.parse().wants(CommandLine.GROWTH)).isFalse();
-    }
-
-    @Test
-    void scaling_runs_only_when_named_and_starts_its_own_coordinators() {
-        CommandLine line = CommandLine.parse("scaling");
-
-        assertThat(line.stages()).isEmpty();
-        assertThat(line.wants(CommandLine.SCALING)).isTrue();
-        assertThat(line.marks()).isEqualTo(Report.Marks.SCALING);
-        assertThat(line.settings().jvm()).contains("-XX:TieredStopAtLevel=1");
-        assertThat(CommandLine.parse("scaling", "--jvm=-Xmx1g").settings().jvm())
-                .containsExactly("-Xmx1g");
-        assertThat(CommandLine.parse().wants(CommandLine.SCALING)).isFalse();
-    }
-
-    @Test
-    void databases_are_measured_with_one_coordinator_unless_it_is_said_otherwise() {
-        CommandLine line = CommandLine.parse("databases", "--engines=postgres");
-
-        assertThat(line.stages()).isEmpty();
-        assertThat(line.wants(CommandLine.DATABASES)).isTrue();
-        assertThat(line.marks()).isEqualTo(Report.Marks.DATABASES);
-        assertThat(line.settings().nodes()).isOne();
-        assertThat(line.settings().engines()).containsExactly(Engine.POSTGRES);
-        assertThat(CommandLine.parse("databases", "--nodes=3").settings().nodes())
-                .isEqualTo(3);
-        assertThat(CommandLine.parse("databases", "closed").settings().nodes()).isEqualTo(3);
-        assertThat(CommandLine.parse().wants(CommandLine.DATABASES)).isFalse();
-        assertThat(CommandLine.parse().wants(CommandLine.PEERS)).isFalse();
-        assertThat(CommandLine.parse("peers").marks()).isEqualTo(Report.Marks.PEERS);
-    }
-
-    @Test
-    void an_option_stands_above_what_quick_changes() {
-        Settings settings = CommandLine.parse("--quick", "--window=7s", "--write=docs/internals/performance.md")
-                .settings();
-
-        assertThat(settings.quick()).isTrue();
-        assertThat(settings.window()).isEqualTo(Duration.ofSeconds(7));
-        assertThat(settings.rates()).containsExactly(80);
-        assertThat(settings.write()).isEqualTo(Path.of("docs/internals/performance.md"));
+        assertThat(line.common().window()).isEqualTo(Duration.ofSeconds(7));
+        assertThat(line.common().warmUp()).isEqualTo(Duration.ofSeconds(4));
+        assertThat(line.common().inDoubt()).isEqualTo(10_000);
+        assertThat(line.common().write()).isEqualTo(Path.of("page.md"));
+        assertThat(line.command(Stage.GROWTH)).isEqualTo("benchmarks/run growth --quick --window=7s");
+        assertThat(CommandLine.parse("growth").common().inDoubt()).isEqualTo(100_000);
     }
 
     @Test
     void a_list_is_separated_by_commas() {
-        assertThat(CommandLine.parse("--jvm=-Xmx2g,-XX:+UseParallelGC")
-                        .settings()
+        assertThat(CommandLine.parse("scaling", "--jvm=-Xmx2g,-XX:+UseParallelGC")
+                        .common()
                         .jvm())
-                .isEqualTo(List.of("-Xmx2g", "-XX:+UseParallelGC"));
+                .containsExactly("-Xmx2g", "-XX:+UseParallelGC");
     }
 
     @Test
-    void what_cannot_be_used_is_named() {
-        assertThatThrownBy(() -> CommandLine.parse("everything")).hasMessageContaining("everything");
+    void a_removed_stage_or_option_names_its_replacement() {
+        assertThatThrownBy(() -> CommandLine.parse("kill"))
+                .hasMessage("The stage \"kill\" has been removed. Use \"failover\".");
+        assertThatThrownBy(() -> CommandLine.parse("micro", "Codec", "-f", "1")).hasMessageContaining("peers");
+        assertThatThrownBy(() -> CommandLine.parse("--kills=2"))
+                .hasMessage("The option --kills has been removed. Use failover --rounds.");
+    }
+
+    @Test
+    void an_invalid_argument_is_named() {
+        assertThatThrownBy(() -> CommandLine.parse("everything")).hasMessageContainingAll("everything", "peers");
         assertThatThrownBy(() -> CommandLine.parse("--windows=3s")).hasMessageContaining("windows");
         assertThatThrownBy(() -> CommandLine.parse("--nodes=0")).hasMessageContaining("--nodes");
+        assertThatThrownBy(() -> CommandLine.parse("--callers=0")).hasMessageContaining("--callers");
+        assertThatThrownBy(() -> CommandLine.parse("--window=0s")).hasMessageContaining("--window");
+        assertThatThrownBy(() -> CommandLine.parse("failover", "--nodes=1")).hasMessageContaining("--nodes=3");
     }
 }

@@ -106,8 +106,8 @@ public final class Banks implements AutoCloseable {
         return processes.stream().map(ChildProcess::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
-    /** Returns a sentence that reports whether the total balance is unchanged. */
-    public String auditSentence() {
+    /** Returns whether the total balance of the accounts for atomic transfers is unchanged. */
+    public boolean isTotalUnchanged() {
         BigDecimal expected = BigDecimal.valueOf(2L * ACCOUNTS * BALANCE);
         BigDecimal sum = BigDecimal.ZERO;
         for (URI url : urls) {
@@ -117,8 +117,7 @@ public final class Banks implements AutoCloseable {
                         .orElse(BigDecimal.ZERO));
             }
         }
-        return "Money before " + expected + ", after " + sum + ": "
-                + (expected.compareTo(sum) == 0 ? "the totals match." : "**they differ**.");
+        return expected.compareTo(sum) == 0;
     }
 
     @Override

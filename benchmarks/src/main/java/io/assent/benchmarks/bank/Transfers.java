@@ -23,9 +23,6 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public record Transfers(HttpCalls http, List<URI> banks, String route, FailedTransfers failures) implements Workload {
 
-    /** The sample bank's endpoint, which calls both banks in one distributed transaction. */
-    public static final String DISTRIBUTED = "/transfers";
-
     /** A benchmark endpoint that updates a local account and calls the other bank, in two local transactions. */
     public static final String PLAIN = "/plain/transfers";
 

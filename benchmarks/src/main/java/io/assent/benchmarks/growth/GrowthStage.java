@@ -5,13 +5,12 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.BenchmarkFixture;
 import io.assent.benchmarks.stage.BestRate;
-import io.assent.benchmarks.stage.Overload;
 import io.assent.benchmarks.stage.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Measures tenfold scaling and overload, first on one coordinator and then on a cluster. */
+/** Measures tenfold scaling, first on one coordinator and then on a cluster. */
 public final class GrowthStage {
 
     /** The default limit on open transactions. The in-doubt transactions are allowed in addition. */
@@ -53,8 +52,6 @@ public final class GrowthStage {
             // The generator needs a dedicated core to sustain a fixed arrival rate.
             fixture.cluster().moveTo(pinning.others());
             double best = BestRate.measure(fixture, report);
-            Overload.measure(fixture, best, report);
-            Overload.measureBySdk(fixture, report);
             SlowParticipant.measure(fixture, best, report);
             fixture.cluster().moveTo(pinning.all());
             InDoubt.measure(fixture, report);

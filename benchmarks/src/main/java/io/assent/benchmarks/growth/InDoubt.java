@@ -66,15 +66,15 @@ final class InDoubt {
         }
         double seconds = (taken - killed) / 1e9;
         report.target("growth", all + " in doubt, taken over by a new leader", TAKEN_OVER, seconds);
-        Table table = new Table("kill -9 of the leader of " + all + " in doubt", "");
-        table.row("**taken over after, s**", seconds);
-        table.row("commits/s of " + CALLERS + " callers before", rate(killed - steady, killed));
-        table.row("the same until all were taken over", rate(killed, taken));
-        table.row("the same afterwards", rate(taken, taken + steady));
-        table.row("longest time without a commit, s", commits.longestGap(killed, taken + steady) / 1e9);
-        table.row("of these callers' transactions not committed", statuses.failures());
+        Table table = new Table("`kill -9` of the leader of " + all + " transactions in doubt", "Result");
+        table.row("Time until all are taken over, s", seconds);
+        table.row("Commits/s of " + CALLERS + " callers before", rate(killed - steady, killed));
+        table.row("The same until all were taken over", rate(killed, taken));
+        table.row("The same afterwards", rate(taken, taken + steady));
+        table.row("Longest time without a commit, s", commits.longestGap(killed, taken + steady) / 1e9);
+        table.row("Not committed", statuses.describeFailures());
         report.section(
-                "Many in doubt",
+                "Many transactions in doubt",
                 "The transactions are created with POST /v1/batch, with two branches each and the"
                         + " votes included. Their participants never acknowledge COMMIT, and"
                         + " assent.log.open-transactions is raised to fit them. The new leader's"

@@ -26,7 +26,6 @@ import java.util.List;
 final class OneCoordinator implements AutoCloseable {
 
     private static final Limit RESIDENT = Limit.atMost(200, " MB");
-    private static final Limit START = Limit.atMost(5, " s");
     private static final Limit READY = Limit.atMost(10, " s");
     private static final double MB = 1e6;
 
@@ -56,8 +55,6 @@ final class OneCoordinator implements AutoCloseable {
         double resident = Footprint.residentBytes(node.pid()) / MB;
         long empty = Java.liveBytes(node.pid());
         double collected = Footprint.residentBytes(node.pid()) / MB;
-        Restarted none = restartWith(0, report);
-        report.target("S6", "from start to ready", START, none.seconds());
         Restarted few = restartWith(settings.finished() / ScalingTable.TIMES, report);
         Restarted many = restartWith(settings.finished(), report);
 
@@ -67,12 +64,12 @@ final class OneCoordinator implements AutoCloseable {
         growth.memory(transactions, "after the restart", few.liveBytes() - empty, many.liveBytes() - empty);
         report.target("growth", "resident memory of an idle coordinator", RESIDENT, resident);
         report.target("growth", "from restart to ready, " + all + " finished", READY, many.seconds());
-        Table table = new Table("one coordinator", "");
-        table.row("**resident when idle, MB**", resident);
-        table.row("the same after a full collection, MB", collected);
-        table.row("live heap of it, MB", (double) empty / MB);
-        table.row("from restart to ready, " + Table.number((double) few.finished()) + " finished, s", few.seconds());
-        table.row("**from restart to ready, " + all + " finished, s**", many.seconds());
+        Table table = new Table("Measurement", "Result");
+        table.row("Resident memory when idle, MB", resident);
+        table.row("The same after a full collection, MB", collected);
+        table.row("Live heap, MB", (double) empty / MB);
+        table.row("From restart to ready, " + Table.number((double) few.finished()) + " finished, s", few.seconds());
+        table.row("From restart to ready, " + all + " finished, s", many.seconds());
         report.section(
                 "One coordinator, idle and restarted",
                 "The coordinator uses the default heap size and is idle for "
@@ -92,11 +89,9 @@ final class OneCoordinator implements AutoCloseable {
                 .size();
         node.kill();
         http.closeIdle();
-        long begin = System.nanoTime();
         node.start();
         node.awaitReady(control);
-        double seconds = (System.nanoTime() - begin) / 1e9;
-        return new Restarted(finished, seconds, Java.liveBytes(node.pid()));
+        return new Restarted(finished, node.secondsToReady(), Java.liveBytes(node.pid()));
     }
 
     @Override

@@ -16,7 +16,7 @@ final class ScalingTable {
     private static final double MB = 1e6;
 
     private final Report report;
-    private final Table table = new Table("ten times the", "takes", "once", "ten times", "grows by");
+    private final Table table = new Table("Input", "Measurement", "Once", "Ten times", "Growth");
 
     ScalingTable(Report report) {
         this.report = report;

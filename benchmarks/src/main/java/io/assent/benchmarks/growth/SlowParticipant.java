@@ -2,7 +2,6 @@ package io.assent.benchmarks.growth;
 
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.OpenLoop;
-import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.RestTransaction.TransactionOptions;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Participants.Participant;
@@ -11,7 +10,6 @@ import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.stage.BenchmarkFixture;
-import io.assent.benchmarks.stage.ClosedStage;
 import io.assent.benchmarks.stage.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,8 +32,8 @@ final class SlowParticipant {
      * @param best the peak throughput in commits per second; the load is half of it
      */
     static void measure(BenchmarkFixture fixture, double best, Report report) {
-        Table table =
-                new Table("slow participant responds", "p50 / p99 / p99.9 ms of the others", "errors of the others");
+        Table table = new Table(
+                "The participant responds", "p50 of the others, ms", "p99 of the others, ms", "Not committed");
         List<Double> changes = new ArrayList<>();
         for (int round = 1; round <= fixture.settings().rounds(); round++) {
             report.progress("round " + round + ", one of " + ALL + " participants is prompt, then slow");
@@ -43,8 +41,8 @@ final class SlowParticipant {
             Measured slow = others(fixture, ResponseMode.SLOW, best / 2);
             changes.add(100
                     * (slow.tally().latency().p99() / prompt.tally().latency().p99() - 1));
-            row(table, "at once", prompt);
-            row(table, "after 2 s", slow);
+            row(table, "At once", prompt);
+            row(table, "After 2 s", slow);
         }
         double change = changes.stream().sorted().toList().get(changes.size() / 2);
         report.target("growth", "one slow participant: p99 of the others grows by", CHANGE, change);
@@ -59,7 +57,11 @@ final class SlowParticipant {
     }
 
     private static void row(Table table, String responses, Measured others) {
-        table.row(responses, ClosedStage.latency(others.tally().latency()), ClosedStage.errors(others));
+        table.row(
+                responses,
+                others.tally().latency().p50(),
+                others.tally().latency().p99(),
+                others.tally().describeFailures());
     }
 
     /** Measures the transactions that do not involve the one participant that responds in the given manner. */
@@ -76,7 +78,7 @@ final class SlowParticipant {
 
     private static Measured run(Settings settings, Workload workload, double rate) {
         return new OpenLoop(workload, rate, settings.maxInFlight())
-                .run(settings.ramp(), settings.window().dividedBy(2), settings.window(), Probe.NONE)
+                .run(settings.ramp(), settings.window().dividedBy(2))
                 .window();
     }
 }

@@ -1,4 +1,4 @@
-/** Scalability measurements: tenfold inputs, restarts, slow participants and overload. */
+/** Scalability measurements: tenfold inputs, restarts and slow participants. */
 @NullMarked
 package io.assent.benchmarks.growth;
 

@@ -75,6 +75,13 @@ public final class ClosedLoop implements AutoCloseable {
         return Measured.between(counted, nanos, before, probe.read(false));
     }
 
+    /** Runs a loop for the given duration without measuring it. */
+    public static void warmUp(Workload workload, int callerCount, Duration time) {
+        try (ClosedLoop loop = new ClosedLoop(workload, callerCount, Observer.NONE)) {
+            loop.runFor(time);
+        }
+    }
+
     /** Starts a loop, measures one window and closes the loop. */
     public static Measured run(Workload workload, int callerCount, Duration warmUp, Duration time, Probe probe) {
         try (ClosedLoop loop = new ClosedLoop(workload, callerCount, Observer.NONE)) {

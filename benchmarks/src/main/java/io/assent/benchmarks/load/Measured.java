@@ -32,22 +32,9 @@ public record Measured(Tally tally, double seconds, Map<String, Double> change) 
         return change.getOrDefault(name, 0.0);
     }
 
-    /** Returns the total increase of the counters with the given name prefix. */
-    public double changeOfAll(String prefix) {
-        return change.entrySet().stream()
-                .filter(entry -> entry.getKey().startsWith(prefix))
-                .mapToDouble(Map.Entry::getValue)
-                .sum();
-    }
-
     /** Returns the increase of a counter per committed transaction, or zero if none committed. */
     public double perTransaction(String name) {
-        return perTransaction(change(name));
-    }
-
-    /** Returns the amount per committed transaction, or zero if none committed. */
-    public double perTransaction(double amount) {
         long count = tally.committed();
-        return count == 0 ? 0 : amount / count;
+        return count == 0 ? 0 : change(name) / count;
     }
 }

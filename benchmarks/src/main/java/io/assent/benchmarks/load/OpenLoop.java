@@ -40,53 +40,34 @@ public final class OpenLoop {
      *
      * @param window the measurements of the attempts that arrived after the warm-up
      * @param finished the commit times
-     * @param bad the scheduled start times of the attempts that failed or exceeded the latency limit
      * @param from the start of the window, as a {@link System#nanoTime} value
      * @param to the end of the window
      */
-    public record Result(Measured window, Timeline finished, Timeline bad, long from, long to) {
+    public record Result(Measured window, Timeline finished, long from, long to) {
 
         /** Returns the commits per second during the window, regardless of arrival time. */
         public double goodput() {
             return finished.countBetween(from, to) / window.seconds();
         }
-
-        /**
-         * Returns the seconds from the start of the window to the scheduled start of its last failed or slow attempt.
-         */
-        public double secondsUntilRecovered() {
-            return bad.lastBetween(from, to) / 1e9;
-        }
     }
 
-    /**
-     * Runs the loop and waits for the attempts in flight.
-     *
-     * @param limit the latency above which an attempt counts as slow
-     */
-    public Result run(Duration warmUp, Duration time, Duration limit, Probe probe) {
-        Run run = new Run(limit.toNanos());
+    /** Runs the loop and waits for the attempts in flight. */
+    public Result run(Duration warmUp, Duration time) {
+        Run run = new Run();
         long begin = System.nanoTime();
         long from = begin + warmUp.toNanos();
         long to = from + time.toNanos();
-        Map<String, Double> before = Map.of();
-        boolean warm = false;
         for (long number = 0; ; number++) {
             long intended = begin + (long) (number * 1e9 / rate);
             if (intended - to >= 0) {
                 break;
             }
-            if (!warm && intended - from >= 0) {
-                warm = true;
-                before = probe.read(true);
-            }
             sleepUntil(intended);
-            run.arrive(number, intended, warm);
+            run.arrive(number, intended, intended - from >= 0);
         }
         sleepUntil(to);
-        Map<String, Double> after = probe.read(false);
         run.awaitEnd();
-        return new Result(Measured.between(run.tally, to - from, before, after), run.finished, run.bad, from, to);
+        return new Result(new Measured(run.tally, (to - from) / 1e9, Map.of()), run.finished, from, to);
     }
 
     private static void sleepUntil(long moment) {
@@ -99,20 +80,13 @@ public final class OpenLoop {
 
     private final class Run {
 
-        private final long limitNanos;
         private final Tally tally = new Tally();
         private final Timeline finished = new Timeline();
-        private final Timeline bad = new Timeline();
         private final Semaphore places = new Semaphore(maxInFlight);
         private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
 
-        Run(long limitNanos) {
-            this.limitNanos = limitNanos;
-        }
-
         void arrive(long number, long intended, boolean counted) {
             if (!places.tryAcquire()) {
-                bad.add(intended);
                 if (counted) {
                     tally.increment(NOT_SENT);
                 }
@@ -132,9 +106,6 @@ public final class OpenLoop {
             long ended = System.nanoTime();
             if (attempt.isCommitted()) {
                 finished.add(ended);
-            }
-            if (!attempt.isCommitted() || ended - intended > limitNanos) {
-                bad.add(intended);
             }
             if (counted) {
                 tally.add(attempt, ended - intended);

@@ -3,11 +3,11 @@ package io.assent.benchmarks.load;
 /** A commit protocol together with the way its votes are collected. */
 public enum ProtocolVariant {
     /** The coordinator requests the votes and replicates the decision. */
-    TWO_PHASE("two-phase", "TWO_PHASE"),
+    TWO_PHASE("Two-phase commit", "TWO_PHASE"),
     /** The initiator includes the votes in its commit request, so no PREPARE is sent. */
-    VOTES_HANDED_OVER("two-phase, votes handed over", "TWO_PHASE"),
+    VOTES_HANDED_OVER("Two-phase commit, votes handed over", "TWO_PHASE"),
     /** The decision is replicated, and known to all participants before the first of them commits. */
-    THREE_PHASE("three-phase", "THREE_PHASE"),
+    THREE_PHASE("Three-phase commit", "THREE_PHASE"),
     /** Participants send their votes directly to the acceptors. */
     PAXOS_COMMIT("Paxos Commit", "PAXOS_COMMIT"),
     /** The leader relays the participants' votes to the acceptors. */

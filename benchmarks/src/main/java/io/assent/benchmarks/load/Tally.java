@@ -1,9 +1,12 @@
 package io.assent.benchmarks.load;
 
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
@@ -14,7 +17,6 @@ public final class Tally {
 
     private final Map<String, LongAdder> statuses = new ConcurrentHashMap<>();
     private final Histogram committed = new ConcurrentHistogram(DIGITS);
-    private final Histogram lastSteps = new ConcurrentHistogram(DIGITS);
     private final Histogram rejected = new ConcurrentHistogram(DIGITS);
 
     /**
@@ -26,7 +28,6 @@ public final class Tally {
         statuses.computeIfAbsent(attempt.status(), status -> new LongAdder()).increment();
         if (attempt.isCommitted()) {
             committed.recordValue(nanos);
-            lastSteps.recordValue(attempt.lastStepNanos());
         } else if (attempt.isRejected()) {
             rejected.recordValue(nanos);
         }
@@ -59,14 +60,25 @@ public final class Tally {
         return failures;
     }
 
+    /** Formats the number of failed attempts by result label. */
+    public String describeFailures() {
+        return describeFailures(List.of(this));
+    }
+
+    /** Formats the total number of failed attempts by result label. */
+    public static String describeFailures(List<Tally> tallies) {
+        Map<String, Long> all = new TreeMap<>();
+        tallies.forEach(tally -> tally.failures().forEach((label, count) -> all.merge(label, count, Long::sum)));
+        return all.isEmpty()
+                ? "none"
+                : all.entrySet().stream()
+                        .map(entry -> String.format(Locale.ROOT, "%s (%,d)", entry.getKey(), entry.getValue()))
+                        .collect(Collectors.joining(", "));
+    }
+
     /** Returns the latency of the committed attempts. */
     public Latency latency() {
         return Latency.of(committed);
-    }
-
-    /** Returns the latency of the last request of each committed attempt. */
-    public Latency lastStepLatency() {
-        return Latency.of(lastSteps);
     }
 
     /** Returns the latency of the rejected attempts. */

@@ -23,13 +23,14 @@ public final class Timeline {
                 .count();
     }
 
-    /** Returns the nanoseconds from the start of the window to its last event, or zero if it has none. */
-    public long lastBetween(long from, long to) {
+    /** Returns the first event at or after the given moment. */
+    public OptionalLong firstFrom(long from) {
         return moments.stream()
-                .filter(moment -> moment - from >= 0 && moment - to < 0)
                 .mapToLong(moment -> moment - from)
-                .max()
-                .orElse(0);
+                .filter(offset -> offset >= 0)
+                .sorted()
+                .map(offset -> from + offset)
+                .findFirst();
     }
 
     /** Returns the longest gap between events, in nanoseconds. The window's edges count as events. */

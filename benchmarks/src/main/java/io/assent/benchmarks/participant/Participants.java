@@ -6,7 +6,6 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.launcher.ChildProcess;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -50,15 +49,6 @@ public final class Participants implements AutoCloseable {
 
     /** The number of requests and of the messages in them. */
     public record Received(long requests, long messages) {}
-
-    public long pid() {
-        return process.pid();
-    }
-
-    /** Returns the CPU time of the process. */
-    public Duration cpu() {
-        return process.cpu();
-    }
 
     @Override
     public void close() {

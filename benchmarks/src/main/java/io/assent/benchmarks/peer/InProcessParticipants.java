@@ -1,6 +1,7 @@
 package io.assent.benchmarks.peer;
 
 import io.assent.benchmarks.participant.NoOpReplies;
+import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.protocol.message.MessageForm;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -11,10 +12,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * No-op participants in this process. One minimal server handles both Assent's protocol and REST-AT, so that both
@@ -43,6 +46,13 @@ public final class InProcessParticipants implements AutoCloseable {
     /** Returns the base URL. Every path under it is a participant endpoint. */
     public URI base() {
         return URI.create("http://127.0.0.1:" + server.getLocalPort() + "/");
+    }
+
+    /** Returns two participants for Assent's protocol. */
+    public List<Participant> two() {
+        return Stream.of("orders", "payments")
+                .map(id -> new Participant(id, base().resolve(id)))
+                .toList();
     }
 
     /** Returns the number of messages received, counting each message of a batch. */

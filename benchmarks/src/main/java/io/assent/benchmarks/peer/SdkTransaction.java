@@ -6,6 +6,7 @@ import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.participant.BranchMember;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.RestCoordinatorClient;
@@ -13,6 +14,7 @@ import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Runs a transaction with two branches through the SDK, like a service that has called two participants. */
 public final class SdkTransaction implements Workload {
@@ -44,13 +46,17 @@ public final class SdkTransaction implements Workload {
 
     @Override
     public Attempt attempt(long number) {
+        AtomicReference<String> begun = new AtomicReference<>();
         try {
             String transaction = template.execute(context -> {
                 String id = context.id().toString();
+                begun.set(id);
                 context.answered(host, members);
                 return id;
             });
             return new Attempt(Attempt.COMMITTED, transaction, 0);
+        } catch (TransactionAbortedException e) {
+            return new Attempt(Attempt.ABORTED, begun.get(), 0);
         } catch (RuntimeException e) {
             return new Attempt(e.getClass().getSimpleName(), null, 0);
         }

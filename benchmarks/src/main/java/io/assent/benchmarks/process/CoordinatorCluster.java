@@ -131,6 +131,11 @@ public final class CoordinatorCluster implements AutoCloseable {
                 control.get(node.url().resolve("/actuator/prometheus")).orElse(""));
     }
 
+    /** Returns the combined CPU time of all nodes. */
+    public Duration cpu() {
+        return nodes.stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);
+    }
+
     /** Pins all nodes to the given cores. */
     public void moveTo(String cores) {
         nodes.stream()

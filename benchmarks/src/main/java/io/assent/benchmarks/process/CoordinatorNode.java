@@ -1,24 +1,30 @@
 package io.assent.benchmarks.process;
 
 import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One coordinator process. It can be killed and restarted with its existing data. */
 public final class CoordinatorNode implements AutoCloseable {
 
     private static final String HOST = "127.0.0.1";
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(4);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(40);
 
     private final String id;
     private final int restPort = Ports.free();
     private final int raftPort = Ports.free();
     private final Path directory;
     private @Nullable ChildProcess process;
+    private long started;
+    private long ready;
 
     /**
      * Creates a node without starting it.
@@ -78,6 +84,7 @@ public final class CoordinatorNode implements AutoCloseable {
 
     /** Starts the process without waiting for readiness. */
     public void start() {
+        started = System.nanoTime();
         configured().start();
     }
 
@@ -87,11 +94,20 @@ public final class CoordinatorNode implements AutoCloseable {
 
     /** Waits until the node reports that it is ready. */
     public void awaitReady(Control control) {
-        configured()
-                .awaitReady(
-                        Duration.ofMinutes(4),
-                        () -> control.get(url().resolve("/actuator/health/readiness"))
-                                .isPresent());
+        ready = Polling.untilPresent("The readiness of " + id, START_TIMEOUT, POLL_INTERVAL, () -> {
+            if (!isRunning()) {
+                throw new IllegalStateException(configured().exitReport());
+            }
+            // A refused connection is cheaper than a failed request, and leaves the processors to the node.
+            return Ports.isOpen(HOST, restPort)
+                    ? control.get(url().resolve("/actuator/health/readiness")).map(body -> System.nanoTime())
+                    : Optional.empty();
+        });
+    }
+
+    /** Returns the seconds from the last {@link #start} until {@link #awaitReady} found the node ready. */
+    public double secondsToReady() {
+        return (ready - started) / 1e9;
     }
 
     private ChildProcess configured() {
@@ -118,6 +134,10 @@ public final class CoordinatorNode implements AutoCloseable {
 
     /** Kills the process without a graceful shutdown. */
     public void kill() {
+        if (isRunning()) {
+            // ChildProcess lists the descendants first, which would delay the signal.
+            ProcessHandle.of(pid()).ifPresent(ProcessHandle::destroyForcibly);
+        }
         configured().kill();
     }
 

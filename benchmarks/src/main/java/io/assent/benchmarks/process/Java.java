@@ -5,11 +5,8 @@ import io.assent.launcher.Jvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -17,7 +14,6 @@ import java.util.regex.Pattern;
 public final class Java {
 
     private static final Pattern TOTAL = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
-    private static final Pattern THREAD = Pattern.compile("(?m)^\"(.*)\".* cpu=([0-9.]+)ms ");
 
     private Java() {}
 
@@ -64,19 +60,5 @@ public final class Java {
     static Optional<Long> parseLiveBytes(String histogram) {
         Matcher total = TOTAL.matcher(histogram);
         return total.find() ? Optional.of(Long.parseLong(total.group(1))) : Optional.empty();
-    }
-
-    /** Returns the CPU milliseconds of each thread of another JVM, including its internal threads. */
-    public static Map<String, Double> threadMillis(long pid) {
-        return parseThreadMillis(jcmd(pid, "Thread.print"));
-    }
-
-    static Map<String, Double> parseThreadMillis(String print) {
-        Map<String, Double> millis = new TreeMap<>(Comparator.naturalOrder());
-        Matcher thread = THREAD.matcher(print);
-        while (thread.find()) {
-            millis.merge(thread.group(1), Double.parseDouble(thread.group(2)), Double::sum);
-        }
-        return millis;
     }
 }

@@ -2,7 +2,6 @@ package io.assent.benchmarks.process;
 
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /** Prometheus samples by series. */
 public final class Metrics {
@@ -33,20 +32,10 @@ public final class Metrics {
         }
     }
 
-    /** The sum over all series of a metric. */
+    /** Returns the sum over all series of a metric. */
     public double sum(String metric) {
-        return sum(metric, labels -> true);
-    }
-
-    /** The sum over the series of a metric that have this text among their labels. */
-    public double sum(String metric, String label) {
-        return sum(metric, labels -> labels.contains(label));
-    }
-
-    private double sum(String metric, Predicate<String> labels) {
         return series.entrySet().stream()
-                .filter(entry -> entry.getKey().equals(metric)
-                        || entry.getKey().startsWith(metric + "{") && labels.test(entry.getKey()))
+                .filter(entry -> entry.getKey().equals(metric) || entry.getKey().startsWith(metric + "{"))
                 .mapToDouble(Map.Entry::getValue)
                 .sum();
     }

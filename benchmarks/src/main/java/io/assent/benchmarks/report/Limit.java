@@ -1,5 +1,7 @@
 package io.assent.benchmarks.report;
 
+import java.math.BigDecimal;
+
 /**
  * A target value for a measurement.
  *
@@ -24,8 +26,14 @@ public record Limit(double value, boolean most, String unit) {
         return most ? figure <= value : figure >= value;
     }
 
+    String format(double figure) {
+        return Table.number(figure) + unit;
+    }
+
     @Override
     public String toString() {
-        return (most ? "<= " : ">= ") + Table.number(value) + unit;
+        return (most ? "At most " : "At least ")
+                + BigDecimal.valueOf(value).stripTrailingZeros().toPlainString()
+                + unit;
     }
 }

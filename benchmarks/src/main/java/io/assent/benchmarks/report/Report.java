@@ -4,46 +4,23 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
-/** A Markdown report that is printed as results arrive and written to a file at the end. */
+/** The results of one stage in Markdown. They are printed as they arrive. */
 public final class Report {
 
-    /** The sections of a document that results can replace. Each is delimited by a begin and an end marker. */
-    public enum Marks {
-        /** The results of the default stages. */
-        FIGURES("figures"),
-        /** The protocol comparison. */
-        PROTOCOLS("protocols"),
-        /** The scalability results. */
-        GROWTH("growth"),
-        /** Transfers between real databases. */
-        DATABASES("databases"),
-        /** The comparison with other coordinators. */
-        PEERS("peers"),
-        /** A full store. */
-        RETENTION("retention"),
-        /** Planned changes of the cluster. */
-        SCALING("scaling");
-
-        private final String name;
-
-        Marks(String name) {
-            this.name = name;
-        }
-
-        private String begin() {
-            return "<!-- " + name + ": begin -->";
-        }
-
-        private String end() {
-            return "<!-- " + name + ": end -->";
-        }
-    }
+    private static final String HEADING = "### ";
 
     private final PrintStream out;
     private final PrintStream progress;
-    private final StringBuilder text = new StringBuilder();
-    private final Table targets = new Table("target", "what", "wanted", "measured", "met");
+    private final List<String> paragraphs = new ArrayList<>();
+    private final Map<String, String> images = new TreeMap<>();
+    private final Map<Target, Double> targets = new EnumMap<>(Target.class);
+    private final Table checks = new Table("Stage", "Measurement", "Target", "Measured", "Met");
     private boolean failed;
     private boolean failedRequests;
 
@@ -64,16 +41,23 @@ public final class Report {
     }
 
     /** Adds a section with its content. */
-    public void section(String title, Object... paragraphs) {
-        add("### " + title);
-        for (Object paragraph : paragraphs) {
-            add(paragraph.toString());
+    public void section(String title, Object... content) {
+        paragraph(HEADING + title);
+        for (Object paragraph : content) {
+            paragraph(paragraph.toString());
         }
     }
 
     /** Adds a paragraph to the section that was added last. */
-    public void paragraph(String sentence) {
-        add(sentence);
+    public void paragraph(String text) {
+        paragraphs.add(text);
+        print(text);
+    }
+
+    /** Adds an SVG image, which is written to a file next to the report. */
+    public void image(String fileName, String description, String svg) {
+        images.put(fileName, svg);
+        paragraph("![" + description + "](" + fileName + ")");
     }
 
     /** Adds a paragraph about requests that failed unexpectedly. */
@@ -87,24 +71,25 @@ public final class Report {
         return failedRequests || hasFailed();
     }
 
-    /**
-     * Records a measurement that has a target.
-     *
-     * @param number the ID of the target
-     */
-    public void target(String number, String what, Limit limit, double measured) {
-        targets.row(
-                number, what, limit, Table.number(measured) + limit.unit(), limit.isMetBy(measured) ? "yes" : "**no**");
+    /** Records the measurement for one of the project's targets. */
+    public void target(Target target, double measured) {
+        targets.put(target, measured);
+        target(target.stage(), target.title(), target.limit(), measured);
     }
 
-    /**
-     * Records a count that must be zero on any machine. Any other value fails the run.
-     *
-     * @param number the ID of the target
-     */
-    public void requireZero(String number, String what, long count) {
-        targets.row(number, what, "0", count, count == 0 ? "yes" : "**no**");
+    /** Records a measurement that should stay within a limit. Exceeding it does not fail the run. */
+    public void target(String stage, String what, Limit limit, double measured) {
+        checks.row(stage, what, limit, limit.format(measured), verdict(limit.isMetBy(measured)));
+    }
+
+    /** Records a count that must be zero on any machine. Any other value fails the run. */
+    public void requireZero(String stage, String what, long count) {
+        checks.row(stage, what, "0", count, verdict(count == 0));
         failed |= count != 0;
+    }
+
+    static String verdict(boolean met) {
+        return met ? "Yes" : "**No**";
     }
 
     /** Returns whether a required check has failed. */
@@ -112,45 +97,54 @@ public final class Report {
         return failed;
     }
 
-    /** Adds the table of targets, unless it is empty. */
-    public void targets() {
-        if (!targets.isEmpty()) {
-            section("Against the targets", targets);
+    /** Prints the table of targets and required checks, unless it is empty. */
+    public void printTargets() {
+        if (!checks.isEmpty()) {
+            print(checks.toString());
         }
     }
 
-    private void add(String paragraph) {
-        text.append('\n').append(paragraph).append('\n');
+    private void print(String paragraph) {
         out.println();
         out.println(paragraph);
         out.flush();
     }
 
-    /** Writes the report to a file, replacing its content. */
-    public void writeTo(Path file) throws IOException {
+    Map<Target, Double> targets() {
+        return targets;
+    }
+
+    /** Returns the text for a document. A single section has no heading, because the document provides one. */
+    String body() {
+        boolean single =
+                paragraphs.stream().filter(text -> text.startsWith(HEADING)).count() == 1;
+        return String.join(
+                "\n\n",
+                paragraphs.stream()
+                        .filter(text -> !single || !text.startsWith(HEADING))
+                        .toList());
+    }
+
+    void writeImagesNextTo(Path file) throws IOException {
+        for (Map.Entry<String, String> image : images.entrySet()) {
+            Files.writeString(file.resolveSibling(image.getKey()), image.getValue());
+        }
+    }
+
+    /** Replaces the content of a file with the reports, and writes their images next to it. */
+    public static void writeAll(List<Report> reports, Path file) throws IOException {
         Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {
             Files.createDirectories(parent);
         }
-        Files.writeString(file, text.toString().stripLeading());
-    }
-
-    /**
-     * Replaces the text between the markers in a document with the report.
-     *
-     * @throws IllegalArgumentException if the markers are missing
-     */
-    public void writeInto(Path document, Marks marks) throws IOException {
-        Files.writeString(document, replaced(Files.readString(document), marks, text.toString()));
-    }
-
-    static String replaced(String document, Marks marks, String figures) {
-        int begin = document.indexOf(marks.begin());
-        int end = document.indexOf(marks.end());
-        if (begin < 0 || end < begin) {
-            throw new IllegalArgumentException(
-                    "The document must contain the markers" + marks.begin() + " and " + marks.end());
+        List<String> all = new ArrayList<>();
+        for (Report report : reports) {
+            all.addAll(report.paragraphs);
+            if (!report.checks.isEmpty()) {
+                all.add(report.checks.toString());
+            }
+            report.writeImagesNextTo(file);
         }
-        return document.substring(0, begin + marks.begin().length()) + "\n" + figures + "\n" + document.substring(end);
+        Files.writeString(file, String.join("\n\n", all) + "\n");
     }
 }

@@ -33,7 +33,7 @@ public final class Table {
         return lines.size() == HEADER_LINES;
     }
 
-    private static String line(List<String> cells) {
+    static String line(List<String> cells) {
         return cells.stream().collect(Collectors.joining(" | ", "| ", " |"));
     }
 

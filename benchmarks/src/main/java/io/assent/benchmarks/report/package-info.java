@@ -1,4 +1,4 @@
-/** Markdown reports: result tables, the machine description and profile summaries. */
+/** Markdown reports: result tables, the chart, the targets and the description of the machine. */
 @NullMarked
 package io.assent.benchmarks.report;
 

@@ -2,8 +2,8 @@ package io.assent.benchmarks.retention;
 
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.OpenLoop;
-import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.RestTransaction;
+import io.assent.benchmarks.load.Tally;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.peer.InProcessParticipants;
@@ -26,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 
 /** Compares one coordinator with an empty store to the same coordinator with a full one. */
 final class LargeStore implements AutoCloseable {
@@ -56,9 +55,7 @@ final class LargeStore implements AutoCloseable {
         this.directory = directory;
         cluster = RetentionStage.start(settings, pinning, directory, CheckpointLatency.LOGGING);
         node = cluster.nodes().getFirst();
-        List<Participant> two = Stream.of("orders", "payments")
-                .map(id -> new Participant(id, participants.base().resolve(id)))
-                .toList();
+        List<Participant> two = participants.two();
         workload = new RestTransaction(
                         http, cluster.urls(), two, RestTransaction.TransactionOptions.twoPhase(Duration.ZERO))
                 .withKeys();
@@ -103,27 +100,27 @@ final class LargeStore implements AutoCloseable {
     }
 
     private static Table table(String keys, Figures empty, Figures full) {
-        Table table = new Table("", "empty store", keys);
-        table.row("from restart to ready, s", empty.readySeconds(), full.readySeconds());
-        table.row("live heap, MB", empty.heap(), full.heap());
-        table.row("resident memory, MB", empty.resident(), full.resident());
-        table.row("store, snapshots and log on disk, MB", empty.disk(), full.disk());
+        Table table = new Table("Measurement", "Empty store", keys);
+        table.row("From restart to ready, s", empty.readySeconds(), full.readySeconds());
+        table.row("Live heap, MB", empty.heap(), full.heap());
+        table.row("Resident memory, MB", empty.resident(), full.resident());
+        table.row("Store, snapshots and log on disk, MB", empty.disk(), full.disk());
         CheckpointLatency.Split commits = full.commits();
         table.row(
-                "commit p99 between checkpoints, ms",
+                "Commit p99 between checkpoints, ms",
                 empty.commits().between().latency().p99(),
                 commits.between().latency().p99());
         table.row(
-                "commit p99 during checkpoints, ms",
+                "Commit p99 during checkpoints, ms",
                 "",
                 commits.during().latency().p99());
         table.row(
-                "checkpoints, and their total duration", "", commits.checkpoints() + " in " + commits.millis() + " ms");
-        table.row("commits during them", "", commits.during().committed());
+                "Checkpoints, and their total duration", "", commits.checkpoints() + " in " + commits.millis() + " ms");
+        table.row("Commits during them", "", commits.during().committed());
         table.row(
-                "failures",
-                empty.commits().between().failures(),
-                commits.between().failures() + " " + commits.during().failures());
+                "Not committed",
+                empty.commits().between().describeFailures(),
+                Tally.describeFailures(List.of(commits.between(), commits.during())));
         return table;
     }
 
@@ -133,10 +130,9 @@ final class LargeStore implements AutoCloseable {
             node.kill();
         }
         http.closeIdle();
-        long begin = System.nanoTime();
         node.start();
         node.awaitReady(control);
-        double ready = (System.nanoTime() - begin) / 1e9;
+        double ready = node.secondsToReady();
         load(workload, RATE / 4, settings.warmUp().dividedBy(2));
         load(workload, RATE, settings.warmUp());
         double heap = meanHeap();
@@ -165,7 +161,7 @@ final class LargeStore implements AutoCloseable {
     }
 
     private void load(Workload transactions, int rate, Duration time) {
-        new OpenLoop(transactions, rate, 256).run(Duration.ZERO, time, time, Probe.NONE);
+        new OpenLoop(transactions, rate, 256).run(Duration.ZERO, time);
     }
 
     /** Requests a backup, which takes a checkpoint, and does not download it. */

@@ -3,7 +3,6 @@ package io.assent.benchmarks.retention;
 import io.assent.benchmarks.load.BulkTransactions;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.OpenLoop;
-import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
@@ -19,7 +18,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +29,7 @@ public final class RetentionStage {
     private static final int BATCH = 100;
     private static final int BATCHES_PER_SECOND = 50;
     private static final int PERIODS = 30;
-    private static final int SAMPLES_PER_PERIOD = 30;
+    private static final int SAMPLES = 300;
 
     private final Settings settings;
     private final Pinning pinning;
@@ -71,15 +69,15 @@ public final class RetentionStage {
             Workload batches = new BulkTransactions(http, node.url(), List.of()).keyedBatches(BATCH);
             Duration time = retention.multipliedBy(PERIODS);
             CompletableFuture<OpenLoop.Result> load = CompletableFuture.supplyAsync(
-                    () -> new OpenLoop(batches, BATCHES_PER_SECOND, 8).run(Duration.ZERO, time, time, Probe.NONE));
-            Table table = new Table("retention periods", "mean MB", "maximum MB", "mean MB of the log");
-            double[] means = new double[PERIODS];
-            for (int period = 0; period < PERIODS; period++) {
-                Sizes sizes = sample(expiry.resolve(node.id()), retention);
-                means[period] = sizes.total().getAverage();
+                    () -> new OpenLoop(batches, BATCHES_PER_SECOND, 8).run(Duration.ZERO, time));
+            Table table = new Table("Retention periods", "Mean MB", "Maximum MB", "Mean MB of the log");
+            double[] means = new double[3];
+            for (int third = 0; third < means.length; third++) {
+                Sizes sizes = sample(expiry.resolve(node.id()), time.dividedBy(3));
+                means[third] = sizes.total().getAverage();
                 table.row(
-                        period + " to " + (period + 1),
-                        means[period],
+                        (third * PERIODS / 3 + 1) + " to " + (third + 1) * PERIODS / 3,
+                        means[third],
                         sizes.total().getMax(),
                         sizes.log().getAverage());
             }
@@ -88,8 +86,7 @@ public final class RetentionStage {
                     "retention",
                     "disk use in the last third of the run, over the second third",
                     Limit.atMost(1.1, " x"),
-                    Arrays.stream(means, 2 * PERIODS / 3, PERIODS).sum()
-                            / Arrays.stream(means, PERIODS / 3, 2 * PERIODS / 3).sum());
+                    means[2] / means[1]);
             report.section(
                     "Disk use under steady load",
                     "The store, snapshots and log of one coordinator with a retention of " + retention.toSeconds()
@@ -109,10 +106,10 @@ public final class RetentionStage {
             logs = groups.map(group -> group.resolve("current")).toArray(Path[]::new);
         }
         long begin = System.nanoTime();
-        for (int i = 1; i <= SAMPLES_PER_PERIOD; i++) {
+        for (int i = 1; i <= SAMPLES; i++) {
             sizes.total().accept(DiskUse.megabytes(data.resolve("raft"), data.resolve("store")));
             sizes.log().accept(DiskUse.megabytes(logs));
-            Polling.pause(time.multipliedBy(i).dividedBy(SAMPLES_PER_PERIOD).minusNanos(System.nanoTime() - begin));
+            Polling.pause(time.multipliedBy(i).dividedBy(SAMPLES).minusNanos(System.nanoTime() - begin));
         }
         return sizes;
     }

@@ -14,7 +14,6 @@ import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.Java;
-import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.launcher.Polling;
 import java.io.IOException;
@@ -29,20 +28,16 @@ public final class BenchmarkFixture implements AutoCloseable {
     private static final Duration TO_SETTLE = Duration.ofSeconds(2);
 
     private final Settings settings;
-    private final Pinning pinning;
     private final Control control;
-    private final Path directory;
     private final CoordinatorCluster cluster;
     private final Participants participants;
     private final HttpCalls http;
 
     private BenchmarkFixture(Settings settings, ClusterSettings coordinators, Path directory) {
         this.settings = settings;
-        this.pinning = coordinators.pinning();
-        this.directory = directory;
         this.control = new Control();
         this.http = new HttpCalls(settings.maxInFlight());
-        this.participants = Participants.start(pinning, control, directory);
+        this.participants = Participants.start(coordinators.pinning(), control, directory);
         this.cluster = CoordinatorCluster.start(coordinators, control, directory);
     }
 
@@ -60,26 +55,16 @@ public final class BenchmarkFixture implements AutoCloseable {
     /** Runs the warm-up load. */
     public void warmUp(Report report) {
         report.progress("warm-up, " + settings.warmUp().toSeconds() + " s");
-        try (ClosedLoop loop = callers(WARM_UP_CALLERS)) {
-            loop.runFor(settings.warmUp());
-        }
+        ClosedLoop.warmUp(transactions(), WARM_UP_CALLERS, settings.warmUp());
     }
 
     public Settings settings() {
         return settings;
     }
 
-    Pinning pinning() {
-        return pinning;
-    }
-
     /** Returns the client for control requests. */
     public Control control() {
         return control;
-    }
-
-    Path directory() {
-        return directory;
     }
 
     public CoordinatorCluster cluster() {
@@ -92,22 +77,12 @@ public final class BenchmarkFixture implements AutoCloseable {
     }
 
     List<Participant> participants() {
-        return participants(settings.endpoints(), ResponseMode.PROMPT);
+        return participants(2, ResponseMode.PROMPT);
     }
 
     /** Returns the given number of no-op participants. */
     public List<Participant> participants(int count, ResponseMode responseMode) {
         return participants.named(count, responseMode);
-    }
-
-    /** Returns the PID of the participants' process. */
-    long participantsPid() {
-        return participants.pid();
-    }
-
-    /** Starts a closed loop of transactions with the given number of callers. */
-    ClosedLoop callers(int count) {
-        return new ClosedLoop(transactions(), count, ClosedLoop.Observer.NONE);
     }
 
     /** Returns a workload of transactions with two no-op participants. */
@@ -123,8 +98,7 @@ public final class BenchmarkFixture implements AutoCloseable {
     /** Returns a workload that uses the given protocol and waits for both participants. */
     Workload transactions(ProtocolVariant variant) {
         ResponseMode responseMode = variant.votesDirectly() ? ResponseMode.DIRECT : ResponseMode.PROMPT;
-        return transactions(
-                participants(settings.endpoints(), responseMode), new TransactionOptions(variant, 2, Duration.ZERO));
+        return transactions(participants(2, responseMode), new TransactionOptions(variant, 2, Duration.ZERO));
     }
 
     /** Returns a workload whose transactions use adjacent participants in the list. */

@@ -12,7 +12,6 @@ import io.assent.benchmarks.peer.RestAtServer;
 import io.assent.benchmarks.peer.RestAtTransaction;
 import io.assent.benchmarks.peer.SdkTransaction;
 import io.assent.benchmarks.process.CoordinatorCluster;
-import io.assent.benchmarks.process.CoordinatorNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -28,24 +27,19 @@ final class PeerFixture implements AutoCloseable {
     /** The CPU microseconds of the coordinators under load. */
     static final String CPU = "coordinators";
 
-    /** Messages that the participants received. */
-    static final String MESSAGES = "messages";
-
-    private static final int CONNECTIONS = 512;
-
     private final CoordinatorCluster ours;
     private final @Nullable CoordinatorCluster baseline;
     private final RestAtServer theirs;
     private final InProcessParticipants participants = new InProcessParticipants();
-    private final HttpCalls http = new HttpCalls(CONNECTIONS);
+    private final HttpCalls http = new HttpCalls(Settings.MAX_CALLERS);
     private final Map<Approach, Workload> workloads = new EnumMap<>(Approach.class);
 
     /** The coordinator and client to measure. */
     enum Approach {
-        SDK("Assent by its SDK"),
-        REST("Assent by plain REST"),
-        BASELINE_SDK("Baseline by the SDK"),
-        BASELINE_REST("Baseline by plain REST"),
+        SDK("Assent, SDK"),
+        REST("Assent, plain REST"),
+        BASELINE_SDK("Baseline, SDK"),
+        BASELINE_REST("Baseline, plain REST"),
         REST_AT("Narayana REST-AT");
 
         private final String title;
@@ -65,9 +59,7 @@ final class PeerFixture implements AutoCloseable {
         this.baseline = baseline;
         this.ours = ours;
         this.theirs = theirs;
-        List<Participant> two = Stream.of("one", "other")
-                .map(id -> new Participant(id, participants.base().resolve(id)))
-                .toList();
+        List<Participant> two = participants.two();
         RestTransaction.TransactionOptions options = RestTransaction.TransactionOptions.twoPhase(Duration.ZERO);
         workloads.put(Approach.SDK, new SdkTransaction(ours.urls(), two));
         workloads.put(Approach.REST, new RestTransaction(http, ours.urls(), two, options));
@@ -84,9 +76,7 @@ final class PeerFixture implements AutoCloseable {
 
     /** Runs the callers for the given duration without measuring. */
     void warmUp(Approach approach, int callers, Duration time) {
-        try (ClosedLoop loop = new ClosedLoop(workload(approach), callers, ClosedLoop.Observer.NONE)) {
-            loop.runFor(time);
-        }
+        ClosedLoop.warmUp(workload(approach), callers, time);
     }
 
     /** Measures consecutive windows that together last the given duration. */
@@ -114,15 +104,11 @@ final class PeerFixture implements AutoCloseable {
 
     private Map<String, Double> figures(Approach approach) {
         Duration cpu = switch (approach) {
-            case SDK, REST -> cpuOf(ours);
-            case BASELINE_SDK, BASELINE_REST -> cpuOf(Objects.requireNonNull(baseline));
+            case SDK, REST -> ours.cpu();
+            case BASELINE_SDK, BASELINE_REST -> Objects.requireNonNull(baseline).cpu();
             case REST_AT -> theirs.cpu();
         };
-        return Map.of(CPU, cpu.toNanos() / 1e3, MESSAGES, (double) participants.messages());
-    }
-
-    private static Duration cpuOf(CoordinatorCluster cluster) {
-        return cluster.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);
+        return Map.of(CPU, cpu.toNanos() / 1e3);
     }
 
     @Override

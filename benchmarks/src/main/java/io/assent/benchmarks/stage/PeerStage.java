@@ -1,5 +1,6 @@
 package io.assent.benchmarks.stage;
 
+import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.peer.RestAtServer;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
@@ -12,31 +13,19 @@ import io.assent.benchmarks.stage.PeerFixture.Approach;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Compares Assent with Narayana REST-AT in alternating windows of the same run (S1 to S5). */
+/** Compares Assent with Narayana REST-AT in alternating windows of the same run. */
 public final class PeerStage {
 
-    /** The numbers of concurrent callers. */
-    static final int FEW = 64;
+    private static final int WARM_UP_CALLERS = 64;
 
-    static final int MANY = 256;
-
-    /** In execution order. Combinations that are compared are adjacent. */
-    private static final List<Cell> CELLS = List.of(
-            new Cell(Approach.BASELINE_SDK, FEW),
-            new Cell(Approach.SDK, FEW),
-            new Cell(Approach.REST_AT, FEW),
-            new Cell(Approach.REST, FEW),
-            new Cell(Approach.BASELINE_REST, FEW),
-            new Cell(Approach.BASELINE_SDK, MANY),
-            new Cell(Approach.SDK, MANY),
-            new Cell(Approach.REST_AT, MANY),
-            new Cell(Approach.REST, MANY),
-            new Cell(Approach.BASELINE_REST, MANY),
-            new Cell(Approach.REST, 1),
-            new Cell(Approach.REST_AT, 1));
+    /** In execution order. Approaches that are compared are adjacent. */
+    private static final List<Approach> ORDER =
+            List.of(Approach.BASELINE_SDK, Approach.SDK, Approach.REST_AT, Approach.REST, Approach.BASELINE_REST);
 
     /** The warm-ups after the cluster's first load, which uses the SDK and lasts twice as long as each of them. */
     private static final List<Approach> WARM_UP =
@@ -66,32 +55,49 @@ public final class PeerStage {
                 CoordinatorCluster baseline = startBaseline();
                 RestAtServer theirs = RestAtServer.start(program, pinning, directory);
                 PeerFixture fixture = new PeerFixture(ours, baseline, theirs)) {
-            PeerFigures figures = new PeerFigures();
-            report.progress("the first load of the cluster");
-            figures.first(fixture.windows(
-                    new Cell(Approach.SDK, MANY),
-                    FIRST_WINDOWS,
-                    settings.warmUp().multipliedBy(2)));
-            if (baseline != null) {
-                fixture.warmUp(Approach.BASELINE_SDK, MANY, settings.warmUp().multipliedBy(2));
-            }
-            for (Approach approach : WARM_UP.stream().filter(fixture::has).toList()) {
-                report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + approach.title());
-                fixture.warmUp(approach, FEW, settings.warmUp());
-            }
+            Cell busiest = new Cell(Approach.SDK, Collections.max(settings.callers()));
+            List<Measured> firstLoad = warmUp(fixture, busiest, report);
+            PeerFigures figures = measure(fixture, report);
+            report.section("Comparison with Narayana REST-AT");
+            report.image(
+                    "latency-throughput.svg",
+                    "Median latency against throughput for Assent and Narayana",
+                    figures.chart().toSvg());
+            report.paragraph(figures.table().toString());
+            report.paragraph(
+                    figures.describeWarmUp(busiest, firstLoad) + " Narayana's journal used " + theirs.journal() + ".");
+            figures.reportFailuresAndTargets(report);
+        }
+    }
 
-            for (int round = 1; round <= settings.rounds(); round++) {
-                for (Cell cell : CELLS.stream()
-                        .filter(each -> fixture.has(each.approach()))
-                        .toList()) {
-                    report.progress("round " + round + ", " + cell.approach().title() + ", callers: " + cell.callers());
+    /** Warms up every approach, and returns the windows of the cluster's first load. */
+    private List<Measured> warmUp(PeerFixture fixture, Cell first, Report report) {
+        Duration twice = settings.warmUp().multipliedBy(2);
+        report.progress(
+                "warm-up, " + twice.toSeconds() + " s, " + first.approach().title());
+        List<Measured> windows = fixture.windows(first, FIRST_WINDOWS, twice);
+        if (fixture.has(Approach.BASELINE_SDK)) {
+            fixture.warmUp(Approach.BASELINE_SDK, first.callers(), twice);
+        }
+        for (Approach approach : WARM_UP.stream().filter(fixture::has).toList()) {
+            report.progress("warm-up, " + settings.warmUp().toSeconds() + " s, " + approach.title());
+            fixture.warmUp(approach, WARM_UP_CALLERS, settings.warmUp());
+        }
+        return windows;
+    }
+
+    private PeerFigures measure(PeerFixture fixture, Report report) {
+        PeerFigures figures = new PeerFigures();
+        for (int round = 1; round <= settings.rounds(); round++) {
+            for (int callers : settings.callers()) {
+                report.progress("round " + round + ", callers: " + callers);
+                for (Approach approach : ORDER.stream().filter(fixture::has).toList()) {
+                    Cell cell = new Cell(approach, callers);
                     figures.add(cell, fixture.window(cell, settings.ramp(), settings.window()));
                 }
             }
-            report.section(
-                    "Beside Narayana REST-AT", explanation(theirs.journal()), figures.table(), figures.firstRates());
-            figures.targets(report);
         }
+        return figures;
     }
 
     private @Nullable CoordinatorCluster startBaseline() throws IOException {
@@ -102,15 +108,5 @@ public final class PeerStage {
                         new ClusterSettings(jar, settings.nodes(), settings.jvm(), settings.argument(), pinning),
                         new Control(),
                         Files.createDirectory(directory.resolve("baseline")));
-    }
-
-    private String explanation(String journal) {
-        return "One transaction: begin, two participants that prepare and commit without doing any work, and the response. Participants"
-                + " and callers are in one process. Coordinators of Assent: " + settings.nodes()
-                + ", each with its log on the disk. Of Narayana: one, with its log in the Artemis journal"
-                + " (" + journal + "). Warmed by " + 2 * settings.warmUp().toSeconds()
-                + " s of load; Assent, which is measured with two clients, for 50% longer. Medians of "
-                + settings.rounds()
-                + " alternating rounds, with the minimum and maximum in parentheses.";
     }
 }

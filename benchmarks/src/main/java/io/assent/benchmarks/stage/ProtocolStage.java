@@ -1,103 +1,83 @@
 package io.assent.benchmarks.stage;
 
-import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
+import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.ProtocolVariant;
+import io.assent.benchmarks.load.Tally;
+import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
+import io.assent.benchmarks.report.Rounds;
 import io.assent.benchmarks.report.Table;
-import java.util.ArrayList;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /** Compares the throughput and cost of the protocols in alternating windows under the same load. */
-public final class ProtocolStage implements Stage {
+public final class ProtocolStage {
 
     private static final int CALLERS = 64;
 
-    @Override
-    public void run(BenchmarkFixture fixture, Report report) {
-        Map<ProtocolVariant, List<ClosedStage.Round>> rounds = new EnumMap<>(ProtocolVariant.class);
-        List<String> skipped = new ArrayList<>();
-        for (ProtocolVariant variant : ProtocolVariant.values()) {
-            String rejection = rejection(fixture, variant);
-            if (rejection.isEmpty()) {
-                rounds.put(variant, new ArrayList<>());
-            } else {
-                skipped.add(skipped(variant, rejection));
+    private final Settings settings;
+    private final Pinning pinning;
+    private final Path directory;
+
+    public ProtocolStage(Settings settings, Pinning pinning, Path directory) {
+        this.settings = settings;
+        this.pinning = pinning;
+        this.directory = directory;
+    }
+
+    /** Runs the measurements and adds them to the report. */
+    public void run(Report report) throws IOException {
+        Map<ProtocolVariant, Rounds<Measured>> results = new EnumMap<>(ProtocolVariant.class);
+        try (BenchmarkFixture fixture =
+                BenchmarkFixture.start(settings, settings.cluster(pinning), directory, report)) {
+            report.progress("warm-up, " + settings.warmUp().toSeconds() + " s");
+            Duration share = settings.warmUp().dividedBy(ProtocolVariant.values().length);
+            for (ProtocolVariant variant : ProtocolVariant.values()) {
+                ClosedLoop.warmUp(fixture.transactions(variant), CALLERS, share);
+            }
+            Probe probe = fixture.probe();
+            for (int round = 1; round <= settings.rounds(); round++) {
+                for (ProtocolVariant variant : ProtocolVariant.values()) {
+                    report.progress("round " + round + ", " + variant.title());
+                    results.computeIfAbsent(variant, none -> new Rounds<>())
+                            .add(ClosedLoop.run(
+                                    fixture.transactions(variant), CALLERS, settings.ramp(), settings.window(), probe));
+                }
             }
         }
-        for (int round = 1; round <= fixture.settings().rounds(); round++) {
-            for (ProtocolVariant variant : rounds.keySet()) {
-                report.progress("round " + round + ", " + variant.title());
-                rounds.get(variant).add(round(fixture, variant));
-            }
-        }
+        report.section("Protocols", table(results));
+    }
+
+    private static Table table(Map<ProtocolVariant, Rounds<Measured>> results) {
         Table table = new Table(
-                "protocol",
+                "Protocol",
                 "tx/s",
-                "p50 / p99 / p99.9 ms",
-                "core-us/tx",
-                "leader only",
-                "entries/tx",
-                "messages/tx",
-                "messages/request",
-                "errors");
-        rounds.forEach((variant, all) -> row(table, variant, all));
-        report.section(
-                "Protocols side by side",
-                CALLERS
-                        + " callers in a closed loop; one transaction: begin, commit with two branches, response after both have acknowledged. Core-us are of the coordinators together; messages are those that"
-                        + " the participants received. Of "
-                        + fixture.settings().rounds()
-                        + " rounds that alternate the protocols, the median by core-us is shown, with the"
-                        + " minimum and maximum in parentheses.",
-                table);
-        skipped.forEach(report::paragraph);
-    }
-
-    /** Returns the report text for a skipped protocol. */
-    static String skipped(ProtocolVariant variant, String rejection) {
-        return "Skipped: " + variant.title() + ", because the coordinators reject transactions that use "
-                + variant.protocol() + " (" + rejection + ").";
-    }
-
-    /** Returns why the coordinators reject a begin request, or an empty string if they accept it. */
-    private static String rejection(BenchmarkFixture fixture, ProtocolVariant variant) {
-        Attempt first = fixture.transactions(variant).attempt(0);
-        return first.transaction() == null ? first.status() : "";
-    }
-
-    private static ClosedStage.Round round(BenchmarkFixture fixture, ProtocolVariant variant) {
-        String leader = fixture.cluster().leader().id();
-        return new ClosedStage.Round(
-                ClosedLoop.run(
-                        fixture.transactions(variant),
-                        CALLERS,
-                        fixture.settings().ramp(),
-                        fixture.settings().window(),
-                        fixture.probe()),
-                leader);
-    }
-
-    private static void row(Table table, ProtocolVariant variant, List<ClosedStage.Round> rounds) {
-        ClosedStage.Round middle = ClosedStage.middle(rounds);
-        Measured measured = middle.measured();
-        table.row(
+                "p50 ms",
+                "core-us",
+                "Relative CPU time",
+                "Log entries per tx",
+                "Messages to participants per tx",
+                "Not committed");
+        Rounds<Measured> twoPhase = results.getOrDefault(ProtocolVariant.TWO_PHASE, new Rounds<>());
+        results.forEach((variant, rounds) -> table.row(
                 variant.title(),
-                ClosedStage.withSpread(
-                        measured.rate(), rounds, round -> round.measured().rate()),
-                ClosedStage.latency(measured.tally().latency()),
-                ClosedStage.withSpread(middle.cost(), rounds, ClosedStage.Round::cost),
-                measured.perTransaction(CostProbe.CPU + middle.leader()),
-                measured.perTransaction(CostProbe.ENTRIES),
-                measured.perTransaction(CostProbe.MESSAGES),
-                measured.change(CostProbe.MESSAGES) / measured.change(CostProbe.REQUESTS),
-                rounds.stream()
-                        .map(round -> ClosedStage.errors(round.measured()))
-                        .distinct()
-                        .collect(Collectors.joining("; ")));
+                rounds.withRange(Measured::rate),
+                rounds.median(measured -> measured.tally().latency().p50()),
+                rounds.withRange(ProtocolStage::cost),
+                rounds.over(twoPhase, ProtocolStage::cost),
+                rounds.median(measured -> measured.perTransaction(CostProbe.ENTRIES)),
+                rounds.median(measured -> measured.perTransaction(CostProbe.MESSAGES)),
+                Tally.describeFailures(
+                        rounds.all().stream().map(Measured::tally).toList())));
+        return table;
+    }
+
+    private static double cost(Measured measured) {
+        return measured.perTransaction(CostProbe.CPU);
     }
 }

@@ -5,39 +5,36 @@ import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Pinning;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The benchmark options. Each component is bound to the command-line option of the same name.
+ * The benchmark options. Each component is bound to the command-line option of the same name. Most stages override some of these defaults.
  *
  * @param quick whether to run a smoke test with windows too short for meaningful results
  * @param jar the executable coordinator; by default the one that benchmarks/run unpacks
  * @param bankJar the executable sample bank
- * @param baseline another build that is measured in alternating windows: of the sample bank in the database benchmark,
+ * @param baseline another build that is measured in alternating windows: of the sample bank in the transfers stage,
  *     and of the coordinator in the comparison with peers
  * @param bankLibrary the jar that adds the benchmark endpoints to the bank
  * @param engines the database engines to measure
+ * @param clients the clients that overload the cluster
  * @param peers the directory in which benchmarks/run builds the other coordinators
  * @param nodes the number of coordinators
- * @param endpoints the number of participants, each with its own endpoint
- * @param callers the caller counts of the closed loops
+ * @param callers the caller counts of the comparison with peers
  * @param warmUp the duration of the initial unmeasured load
  * @param ramp how long each load runs before its window
  * @param window the duration of each measurement window
- * @param rounds the number of rounds for each caller count; the median round is reported
- * @param rates the arrival rates for latency measurements, as percentages of the peak throughput
- * @param kills the number of times to kill the leader
+ * @param rounds how often each measurement is repeated; the median is reported
  * @param steady how long the load runs before and after a kill, and after a planned change of the cluster
  * @param open the number of transactions to keep open
  * @param finished the number of finished transactions before a restart
  * @param keys the number of idempotency keys in the full store
  * @param inDoubt the number of unacknowledged committed transactions that a new leader adopts
  * @param maxInFlight the in-flight limit of an open loop
- * @param initiators the number of concurrent initiators in the soak test
- * @param soak the duration of the soak test
  * @param jvm the coordinators' JVM options
  * @param argument additional arguments for each coordinator
  * @param pin whether to pin processes to cores
@@ -57,43 +54,46 @@ public record Settings(
         Path bankLibrary,
 
         @DefaultValue({"h2", "mariadb", "postgres"}) List<Engine> engines,
+        @DefaultValue({"rest", "sdk"}) List<OverloadStage.Client> clients,
         @DefaultValue("benchmarks/target/peers") Path peers,
         @DefaultValue("3") int nodes,
-        @DefaultValue("2") int endpoints,
         @DefaultValue({"1", "16", "64", "256"}) List<Integer> callers,
         @DefaultValue("25s") Duration warmUp,
         @DefaultValue("3s") Duration ramp,
         @DefaultValue("12s") Duration window,
         @DefaultValue("3") int rounds,
-        @DefaultValue({"50", "80", "95"}) List<Integer> rates,
-        @DefaultValue("3") int kills,
         @DefaultValue("6s") Duration steady,
         @DefaultValue("10000") int open,
         @DefaultValue("1000000") int finished,
         @DefaultValue("86400000") int keys,
         @DefaultValue("100000") int inDoubt,
         @DefaultValue("6000") int maxInFlight,
-        @DefaultValue("256") int initiators,
-        @DefaultValue("60s") Duration soak,
         @DefaultValue({"-Xms1g", "-Xmx1g"}) List<String> jvm,
         @DefaultValue List<String> argument,
         @DefaultValue("true") boolean pin,
         @DefaultValue("benchmarks/target/figures.md") Path figures,
         @Nullable Path write) {
 
+    /** The largest number of concurrent callers. */
+    static final int MAX_CALLERS = 4096;
+
     public Settings {
         engines = List.copyOf(engines);
+        clients = List.copyOf(clients);
         callers = List.copyOf(callers);
-        rates = List.copyOf(rates);
         jvm = List.copyOf(jvm);
         argument = List.copyOf(argument);
-        if (endpoints < 2
-                || IntStream.of(nodes, rounds, kills, open, finished, keys, inDoubt, maxInFlight, initiators)
-                                .min()
-                                .orElse(0)
-                        < 1) {
-            throw new IllegalArgumentException("--endpoints must be at least 2; --nodes, --rounds, --kills, --open,"
-                    + " --finished, --keys, --in-doubt, --max-in-flight and --initiators at least 1.");
+        if (IntStream.of(nodes, rounds, open, finished, keys, inDoubt, maxInFlight)
+                .anyMatch(value -> value < 1)) {
+            throw new IllegalArgumentException(
+                    "--nodes, --rounds, --open, --finished, --keys, --in-doubt and --max-in-flight must be at least 1.");
+        }
+        if (callers.isEmpty() || Collections.min(callers) < 1 || Collections.max(callers) > MAX_CALLERS) {
+            throw new IllegalArgumentException("--callers must be a list of numbers from 1 to " + MAX_CALLERS + ".");
+        }
+        if (!warmUp.isPositive() || !window.isPositive() || ramp.isNegative() || steady.isNegative()) {
+            throw new IllegalArgumentException(
+                    "--warm-up and --window must be positive, and --ramp and --steady must not be negative.");
         }
     }
 

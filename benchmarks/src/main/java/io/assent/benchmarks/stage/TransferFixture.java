@@ -11,9 +11,9 @@ import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
-import io.assent.benchmarks.process.CoordinatorNode;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Two banks on one database engine, with each transfer method to be compared. */
@@ -32,12 +32,16 @@ final class TransferFixture implements AutoCloseable {
     /** The number of concurrent transfers. */
     static final int CALLERS = 16;
 
+    private static final int WARM_UP_TURNS = 3;
+    private static final Duration COMPLETION_TIMEOUT = Duration.ofSeconds(10);
+
     private final CoordinatorCluster cluster;
     private final HttpCalls http;
     private final List<BankDatabase> databases;
     private final Banks banks;
     private final FailedTransfers failures = new FailedTransfers();
-    private final @Nullable JtaTransfers jta;
+    private @Nullable JtaTransfers jta;
+    private final List<String> jtaFailures = new ArrayList<>();
 
     /** Other pairs of banks, for the methods that need another build or configuration. */
     private final Map<Approach, TransferFixture> variants = new EnumMap<>(Approach.class);
@@ -47,7 +51,7 @@ final class TransferFixture implements AutoCloseable {
         ASSENT("Assent"),
         BASELINE("Assent, baseline build"),
         ACTION("Assent with one action"),
-        PLAIN("two local transactions"),
+        PLAIN("Two local transactions"),
         JTA("Narayana JTA in one process");
 
         private final String title;
@@ -66,14 +70,29 @@ final class TransferFixture implements AutoCloseable {
      *
      * @param directory an existing directory for data and logs
      */
-    TransferFixture(Engine engine, CoordinatorCluster cluster, Settings settings, Pinning pinning, Path directory)
+    TransferFixture(
+            Engine engine,
+            Set<Approach> approaches,
+            CoordinatorCluster cluster,
+            Settings settings,
+            Pinning pinning,
+            Path directory)
             throws IOException {
         this(engine, cluster, settings, pinning, directory, Approach.ASSENT);
-        for (Approach variant :
-                settings.baseline() == null ? List.of(Approach.ACTION) : List.of(Approach.BASELINE, Approach.ACTION)) {
-            Path own = Files.createDirectories(directory.resolve(variant.name()));
-            DatabaseStage.makeTraversable(own);
-            variants.put(variant, new TransferFixture(engine, cluster, settings, pinning, own, variant));
+        if (approaches.contains(Approach.JTA)) {
+            jta = JtaTransfers.start(
+                    new PeerProgram(settings.peers()),
+                    CALLERS,
+                    databases,
+                    pinning,
+                    Files.createDirectories(directory.resolve("jta")));
+        }
+        for (Approach variant : List.of(Approach.BASELINE, Approach.ACTION)) {
+            if (approaches.contains(variant)) {
+                Path own = Files.createDirectories(directory.resolve(variant.name()));
+                TransferStage.makeTraversable(own);
+                variants.put(variant, new TransferFixture(engine, cluster, settings, pinning, own, variant));
+            }
         }
     }
 
@@ -93,28 +112,20 @@ final class TransferFixture implements AutoCloseable {
         Path bankJar = variant == Approach.BASELINE ? Objects.requireNonNull(settings.baseline()) : settings.bankJar();
         BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), variant == Approach.ACTION, pinning);
         this.banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
-        PeerProgram peers = new PeerProgram(settings.peers());
-        this.jta = peers.exists() && variant == Approach.ASSENT
-                ? JtaTransfers.start(
-                        peers, CALLERS, databases, pinning, Files.createDirectories(directory.resolve("jta")))
-                : null;
     }
 
-    /** Returns the ways for which processes are running. */
-    List<Approach> approaches() {
-        return Stream.of(Approach.values())
-                .filter(approach -> (approach != Approach.JTA || jta != null)
-                        && (approach != Approach.BASELINE || variants.containsKey(approach)))
-                .toList();
-    }
-
-    /** Warms up each method in turn. Assent gets the most time, because it has the most code to compile. */
+    /**
+     * Warms up each method. Assent gets the most time, because it is slower and has more code to compile. The banks'
+     * methods alternate, so that the JIT compiler has seen both when it optimizes the code that they share.
+     */
     void warmUp(Duration time) {
-        Duration other = time.dividedBy(8);
-        warmUp(Transfers.JOINT, time.minus(other.multipliedBy(2)));
-        warmUp(Transfers.PLAIN, other);
+        Duration tenth = time.dividedBy(10);
+        for (int turn = 0; turn < WARM_UP_TURNS; turn++) {
+            warmUp(Transfers.PLAIN, tenth.multipliedBy(2).dividedBy(WARM_UP_TURNS));
+            warmUp(Transfers.JOINT, tenth.multipliedBy(7).dividedBy(WARM_UP_TURNS));
+        }
         if (jta != null) {
-            jta.run(other);
+            jta.run(tenth);
         }
         variants.values().forEach(variant -> variant.warmUp(time));
     }
@@ -141,6 +152,10 @@ final class TransferFixture implements AutoCloseable {
             long begin = System.nanoTime();
             JtaTransfers.RunResult done = jta.run(window);
             double seconds = (System.nanoTime() - begin) / 1e9;
+            if (done.failed() > 0) {
+                jtaFailures.add(
+                        approach.title() + ": " + done.failed() + " transfers failed with `" + done.failure() + "`.");
+            }
             return TransferSlice.of(done, seconds, before, cpu(approach));
         }
         try (ClosedLoop loop = loop(approach == Approach.ASSENT ? Transfers.JOINT : Transfers.PLAIN)) {
@@ -151,9 +166,7 @@ final class TransferFixture implements AutoCloseable {
 
     /** Returns the CPU microseconds of the processes that the transfer method involves. */
     private Map<String, Double> cpu(Approach approach) {
-        Duration coordinators = approach == Approach.ASSENT
-                ? cluster.nodes().stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus)
-                : Duration.ZERO;
+        Duration coordinators = approach == Approach.ASSENT ? cluster.cpu() : Duration.ZERO;
         Duration services = approach == Approach.JTA && jta != null ? jta.cpu() : banks.cpu();
         Duration servers = databases.stream().map(BankDatabase::cpu).reduce(Duration.ZERO, Duration::plus);
         return Map.of(
@@ -166,14 +179,18 @@ final class TransferFixture implements AutoCloseable {
         return time.toNanos() / 1e3;
     }
 
-    /** Returns a sentence that reports whether the total balance is unchanged. */
-    String auditSentence() {
-        return banks.auditSentence();
+    /** Returns the number of pairs of banks whose total balance has changed, once all transfers have completed. */
+    long countWrongTotals() {
+        return (Polling.within(COMPLETION_TIMEOUT, banks::isTotalUnchanged) ? 0 : 1)
+                + variants.values().stream()
+                        .mapToLong(TransferFixture::countWrongTotals)
+                        .sum();
     }
 
     /** Returns one sentence for each kind of failed transfer, including those of the variants. */
     List<String> describeFailures() {
         List<String> sentences = new ArrayList<>(failures.describe());
+        sentences.addAll(jtaFailures);
         variants.forEach((approach, variant) ->
                 variant.describeFailures().forEach(sentence -> sentences.add(approach.title() + ": " + sentence)));
         return sentences;

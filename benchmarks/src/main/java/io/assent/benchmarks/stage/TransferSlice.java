@@ -2,10 +2,7 @@ package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.bank.JtaTransfers;
 import io.assent.benchmarks.load.Measured;
-import java.util.List;
 import java.util.Map;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.IntStream;
 
 /**
  * The cost of transfers in one measurement window.
@@ -15,10 +12,8 @@ import java.util.stream.IntStream;
  * @param coordinators the coordinators' CPU microseconds per transfer
  * @param services the CPU microseconds per transfer of the banks or the JTA process
  * @param databases the database servers' CPU microseconds per transfer
- * @param errors the failures, or "0"
  */
-record TransferSlice(
-        double rate, double median, double coordinators, double services, double databases, String errors) {
+record TransferSlice(double rate, double median, double coordinators, double services, double databases) {
 
     /** The names of the probe counters, in CPU microseconds. */
     static final String COORDINATORS = "coordinators";
@@ -32,8 +27,7 @@ record TransferSlice(
                 measured.tally().latency().p50(),
                 measured.perTransaction(COORDINATORS),
                 measured.perTransaction(SERVICES),
-                measured.perTransaction(DATABASES),
-                ClosedStage.errors(measured));
+                measured.perTransaction(DATABASES));
     }
 
     static TransferSlice of(
@@ -44,8 +38,7 @@ record TransferSlice(
                 done.median(),
                 0,
                 change(SERVICES, before, after) / count,
-                change(DATABASES, before, after) / count,
-                done.failed() == 0 ? "0" : done.failed() + ": " + done.failure());
+                change(DATABASES, before, after) / count);
     }
 
     private static double change(String name, Map<String, Double> before, Map<String, Double> after) {
@@ -55,17 +48,5 @@ record TransferSlice(
     /** Returns the CPU microseconds per transfer of all processes except the generator. */
     double cost() {
         return coordinators + services + databases;
-    }
-
-    /** The median of a figure over some slices. */
-    static double median(List<TransferSlice> slices, ToDoubleFunction<TransferSlice> figure) {
-        return KillStage.median(slices.stream().map(figure::applyAsDouble).toList());
-    }
-
-    /** Returns the median cost ratio between these slices and the others from the same rounds. */
-    static double ratio(List<TransferSlice> slices, List<TransferSlice> others) {
-        return KillStage.median(IntStream.range(0, Math.min(slices.size(), others.size()))
-                .mapToObj(i -> slices.get(i).cost() / others.get(i).cost())
-                .toList());
     }
 }

@@ -22,12 +22,12 @@ class ScalingTableTest {
         growth.time("callers", "a transaction, ms", 2, 20);
         growth.time("branches", "a transaction, ms", 2, 23);
         growth.addToReport();
-        report.targets();
+        report.printTargets();
 
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("| callers | a transaction, ms | 2.00 | 20.0 | 10.0 x |")
-                .contains("ten times the callers: a transaction, ms | <= 11.0 x | 10.0 x | yes |")
-                .contains("ten times the branches: a transaction, ms | <= 11.0 x | 11.5 x | **no** |");
+                .contains("ten times the callers: a transaction, ms | At most 11 x | 10.0 x | Yes |")
+                .contains("ten times the branches: a transaction, ms | At most 11 x | 11.5 x | **No** |");
     }
 
     @Test

@@ -17,7 +17,6 @@ class LoopTest {
 
     private static final Attempt GOOD = new Attempt(Attempt.COMMITTED, null, 1);
     private static final Duration SHORT = Duration.ofMillis(200);
-    private static final Duration LONG = Duration.ofSeconds(60);
 
     @Test
     void an_open_loop_sends_what_its_rate_says_whatever_becomes_of_it() {
@@ -27,13 +26,12 @@ class LoopTest {
             return number % 2 == 0 ? GOOD : new Attempt("overloaded", null, 1);
         };
 
-        OpenLoop.Result result = new OpenLoop(workload, 500, 10_000).run(SHORT, SHORT, LONG, Probe.NONE);
+        OpenLoop.Result result = new OpenLoop(workload, 500, 10_000).run(SHORT, SHORT);
 
         assertThat(numbers).hasSize(200);
         assertThat(result.window().tally().committed()).isEqualTo(50);
         assertThat(result.window().tally().failures()).isEqualTo(Map.of("overloaded", 50L));
         assertThat(result.window().seconds()).isEqualTo(0.2);
-        assertThat(result.secondsUntilRecovered()).isGreaterThan(0.1).isLessThan(0.2);
     }
 
     @Test
@@ -44,7 +42,7 @@ class LoopTest {
             return GOOD;
         };
 
-        OpenLoop.Result result = new OpenLoop(workload, 100, 1).run(Duration.ZERO, SHORT, LONG, Probe.NONE);
+        OpenLoop.Result result = new OpenLoop(workload, 100, 1).run(Duration.ZERO, SHORT);
 
         assertThat(sent.get() + result.window().tally().count(OpenLoop.NOT_SENT))
                 .isEqualTo(20);

@@ -3,6 +3,7 @@ package io.assent.benchmarks.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +27,6 @@ class TallyTest {
         assertThat(tally.latency().p50()).isCloseTo(50, within(0.1));
         assertThat(tally.latency().p99()).isCloseTo(99, within(0.1));
         assertThat(tally.latency().max()).isCloseTo(100, within(0.1));
-        assertThat(tally.lastStepLatency().p50()).isCloseTo(2, within(0.01));
     }
 
     @Test
@@ -38,6 +38,9 @@ class TallyTest {
 
         assertThat(tally.rejectionLatency().p99()).isCloseTo(7, within(0.1));
         assertThat(tally.failures()).isEqualTo(Map.of("overloaded", 1L, "no-quorum", 1L, "SocketTimeoutException", 1L));
+        assertThat(Tally.describeFailures(List.of(tally, tally)))
+                .isEqualTo("SocketTimeoutException (2), no-quorum (2), overloaded (2)");
+        assertThat(new Tally().describeFailures()).isEqualTo("none");
     }
 
     @Test
@@ -54,7 +57,6 @@ class TallyTest {
 
         assertThat(measured.rate()).isEqualTo(50);
         assertThat(measured.perTransaction("cpu.n1")).isEqualTo(200);
-        assertThat(measured.perTransaction(measured.changeOfAll("cpu."))).isEqualTo(300);
         assertThat(measured.change("nothing")).isZero();
     }
 
@@ -63,6 +65,6 @@ class TallyTest {
         Measured measured = Measured.between(new Tally(), MILLI, Map.of(), Map.of("cpu.n1", 5.0));
 
         assertThat(measured.perTransaction("cpu.n1")).isZero();
-        assertThat(measured.tally().latency()).isEqualTo(new Latency(0, 0, 0, 0));
+        assertThat(measured.tally().latency()).isEqualTo(new Latency(0, 0, 0));
     }
 }

@@ -36,8 +36,8 @@ class TimelineTest {
 
         assertThat(timeline.longestGap(0, 100)).isEqualTo(80);
         assertThat(timeline.countBetween(0, 100)).isEqualTo(1);
-        assertThat(timeline.lastBetween(0, 100)).isEqualTo(20);
-        assertThat(of().lastBetween(0, 100)).isZero();
+        assertThat(timeline.firstFrom(0)).hasValue(20);
+        assertThat(timeline.firstFrom(121)).isEmpty();
     }
 
     @Test

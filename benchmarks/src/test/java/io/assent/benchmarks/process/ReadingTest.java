@@ -3,7 +3,6 @@ package io.assent.benchmarks.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests the parsers for the output of other programs. */
@@ -29,20 +28,6 @@ class ReadingTest {
     }
 
     @Test
-    void threads_of_a_jvm_and_of_its_helpers_have_their_time() {
-        String print = """
-                "main" #3 [1234] prio=5 os_prio=0 cpu=1132.43ms elapsed=12.31s tid=0x0000 nid=1234 runnable  [0x0]
-                   java.lang.Thread.State: RUNNABLE
-                "GC Thread#0" os_prio=0 cpu=15.50ms elapsed=12.30s tid=0x0000 nid=12 runnable
-                "n1@group-000000000000-StateMachineUpdater" #40 [9] daemon prio=5 os_prio=0 cpu=0.25ms elapsed=1s tid=0
-                """;
-
-        assertThat(Java.parseThreadMillis(print))
-                .isEqualTo(Map.of(
-                        "main", 1132.43, "GC Thread#0", 15.5, "n1@group-000000000000-StateMachineUpdater", 0.25));
-    }
-
-    @Test
     void series_of_a_metric_are_added_up() {
         Metrics metrics = Metrics.parse("""
                 # HELP assent_phase_seconds Time
@@ -53,8 +38,6 @@ class ReadingTest {
                 """);
 
         assertThat(metrics.sum("assent_phase_seconds_sum")).isEqualTo(4);
-        assertThat(metrics.sum("assent_phase_seconds_sum", "phase=\"deciding\""))
-                .isEqualTo(1.5);
         assertThat(metrics.sum("assent_leader")).isEqualTo(1);
         assertThat(metrics.sum("assent_nothing")).isZero();
     }

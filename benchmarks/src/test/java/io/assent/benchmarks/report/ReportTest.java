@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -35,59 +36,93 @@ class ReportTest {
     }
 
     @Test
-    void figures_take_the_place_between_their_marks() {
-        String document = """
-                before
-                <!-- figures: begin -->
-                old
-                <!-- figures: end -->
-                between
-                <!-- protocols: begin -->
-                old
-                <!-- protocols: end -->
-                """;
-
-        assertThat(Report.replaced(document, Report.Marks.PROTOCOLS, "new")).isEqualTo("""
-                before
-                <!-- figures: begin -->
-                old
-                <!-- figures: end -->
-                between
-                <!-- protocols: begin -->
-                new
-                <!-- protocols: end -->
-                """);
-        assertThat(Report.replaced(document, Report.Marks.FIGURES, "new"))
-                .startsWith("before\n<!-- figures: begin -->\nnew\n<!-- figures: end -->\nbetween\n");
-        assertThatThrownBy(() -> Report.replaced("no marks", Report.Marks.FIGURES, "new"))
-                .hasMessageContaining("<!-- figures: begin -->");
-    }
-
-    @Test
     void a_target_that_is_missed_is_told_and_what_is_demanded_fails_the_run(@TempDir Path directory)
             throws IOException {
         Report report = new Report(sink(), sink());
-        report.target("N1", "cost", Limit.atMost(300, " us"), 301);
-        report.target("N5", "share", Limit.atLeast(50, " %"), 50);
-        report.requireZero("soak", "attempts that failed", 0);
+        report.target("growth", "cost", Limit.atMost(300, " us"), 301);
+        report.target(Target.GOODPUT, 80);
+        report.requireZero("failover", "reversed", 0);
         assertThat(report.hasFailed()).isFalse();
 
-        report.requireZero("N7", "lost", 1);
+        report.requireZero("failover", "lost", 1);
         assertThat(report.hasFailed()).isTrue();
 
-        report.targets();
         Path figures = directory.resolve("new").resolve("figures.md");
-        report.writeTo(figures);
+        Report.writeAll(List.of(report), figures);
         assertThat(figures).content().isEqualTo("""
-                ### Against the targets
-
-                | target | what | wanted | measured | met |
+                | Stage | Measurement | Target | Measured | Met |
                 | --- | --- | --- | --- | --- |
-                | N1 | cost | <= 300 us | 301 us | **no** |
-                | N5 | share | >= 50.0 % | 50.0 % | yes |
-                | soak | attempts that failed | 0 | 0 | yes |
-                | N7 | lost | 0 | 1 | **no** |
+                | growth | cost | At most 300 us | 301 us | **No** |
+                | overload | Goodput with plain REST at twice the best rate | At least 80% | 80.0% | Yes |
+                | failover | reversed | 0 | 0 | Yes |
+                | failover | lost | 0 | 1 | **No** |
                 """);
+    }
+
+    @Test
+    void a_page_receives_the_results_targets_and_images_of_one_stage(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("page.md"), """
+                | Time from start to ready | At most 4 s | 6.50 s | **No** |
+                | Another row | 1 | 2 | 3 |
+                <!-- peers: begin -->
+                old
+                <!-- peers: end -->
+                <!-- startup: begin -->
+                old
+                <!-- startup: end -->
+                """);
+        Report report = new Report(sink(), sink());
+        report.section("Startup", "new");
+        report.image("chart.svg", "A chart", "<svg/>");
+        report.target(Target.STARTUP, 3.5);
+
+        new Page(file).update("startup", report);
+
+        assertThat(file).content().isEqualTo("""
+                | Time from start to ready | At most 4 s | 3.50 s | Yes |
+                | Another row | 1 | 2 | 3 |
+                <!-- peers: begin -->
+                old
+                <!-- peers: end -->
+                <!-- startup: begin -->
+
+                new
+
+                ![A chart](chart.svg)
+
+                <!-- startup: end -->
+                """);
+        assertThat(directory.resolve("chart.svg")).hasContent("<svg/>");
+        assertThatThrownBy(() -> new Page(file).requireMarkers("failover"))
+                .hasMessageContaining("<!-- failover: begin -->");
+        assertThatThrownBy(() -> new Page(directory.resolve("missing.md")).requireMarkers("peers"))
+                .hasMessageContaining("Cannot read");
+    }
+
+    @Test
+    void rounds_are_summarized_by_medians_and_compared_in_pairs() {
+        Rounds<Double> ours = new Rounds<>();
+        Rounds<Double> theirs = new Rounds<>();
+        assertThat(ours.median(value -> value)).isNaN();
+        List.of(60.0, 30.0, 100.0).forEach(ours::add);
+        List.of(10.0, 10.0, 25.0).forEach(theirs::add);
+
+        assertThat(ours.withRange(value -> value)).isEqualTo("60.0 (30.0–100)");
+        assertThat(ours.max(value -> value)).isEqualTo(100);
+        assertThat(ours.over(theirs, value -> value)).isEqualTo(4);
+    }
+
+    @Test
+    void the_chart_has_a_linear_rate_and_a_logarithmic_latency() {
+        List<LatencyChart.Point> points = List.of(
+                new LatencyChart.Point(1, 2_000, 10),
+                new LatencyChart.Point(64, 4_000, 100),
+                new LatencyChart.Point(256, 0, 0));
+
+        String svg = new LatencyChart(List.of(new LatencyChart.Series("Assent", points))).toSvg();
+
+        // The plot spans x from 70 to 680 for 0 to 4,000, and y from 340 to 50 for 1 to 100 ms.
+        assertThat(svg).contains("<polyline points=\"375,195 680,50\"/>", ">Assent<", ">4,000<", ">64<");
     }
 
     @Test
@@ -98,17 +133,5 @@ class ReportTest {
 
     private static PrintStream sink() {
         return new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    }
-
-    @Test
-    void a_stack_is_charged_to_the_innermost_layer_that_is_known() {
-        assertThat(Layers.of(List.of(
-                        "java.util.HashMap",
-                        "tools.jackson.databind.ObjectMapper",
-                        "io.assent.coordinator.delivery.Lane")))
-                .isEqualTo("Jackson");
-        assertThat(Layers.of(List.of("sun.nio.ch.Net", "io.assent.coordinator.routing.Forwarder")))
-                .isEqualTo("Assent: REST, routing, security, health");
-        assertThat(Layers.of(List.of("java.lang.Thread"))).isEqualTo(Layers.NONE);
     }
 }

@@ -6,75 +6,16 @@ import io.assent.benchmarks.bank.JtaTransfers;
 import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.Tally;
+import io.assent.benchmarks.load.Timeline;
+import io.assent.benchmarks.process.Elections;
+import io.assent.benchmarks.stage.FailoverStage.Failover;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class StageTest {
-
-    @Test
-    void the_median_is_the_one_in_the_middle() {
-        assertThat(KillStage.median(List.of(3.0, 1.0, 2.0))).isEqualTo(2);
-        assertThat(KillStage.median(List.of(1.0, 4.0))).isEqualTo(4);
-    }
-
-    @Test
-    void three_records_of_each_transaction_share_the_entries() {
-        Tally tally = new Tally();
-        for (int i = 0; i < 400; i++) {
-            tally.add(new Attempt(Attempt.COMMITTED, null, 1), 1);
-        }
-        Measured measured = new Measured(tally, 1, Map.of(CostProbe.ENTRIES, 100.0));
-
-        assertThat(ClosedStage.recordsPerEntry(measured)).isEqualTo(12);
-    }
-
-    @Test
-    void the_round_in_the_middle_is_the_one_of_middling_cost() {
-        List<ClosedStage.Round> rounds = List.of(round(30), round(10), round(20));
-
-        assertThat(ClosedStage.middle(rounds).cost()).isEqualTo(20);
-    }
-
-    private static ClosedStage.Round round(double micros) {
-        Tally tally = new Tally();
-        tally.add(new Attempt(Attempt.COMMITTED, null, 1), 1);
-        return new ClosedStage.Round(new Measured(tally, 1, Map.of(CostProbe.CPU + "n1", micros)), "n1");
-    }
-
-    @Test
-    void what_grows_under_load_or_stays_after_it_is_not_flat() {
-        assertThat(grown(40, List.of(60L, 62L, 61L), 41).isFlat()).isTrue();
-        assertThat(grown(40, List.of(60L, 64L, 69L), 41).isFlat()).isFalse();
-        assertThat(grown(40, List.of(60L, 62L, 61L), 49).isFlat()).isFalse();
-        assertThat(grown(400, List.of(600L, 660L), 440).isFlat()).isTrue();
-        assertThat(grown(400, List.of(600L, 661L), 440).isFlat()).isFalse();
-    }
-
-    private static ResourceUsage grown(long before, List<Long> loaded, long after) {
-        return new ResourceUsage("threads", before, loaded, after, 8);
-    }
-
-    @Test
-    void threads_of_one_kind_have_one_name() {
-        assertThat(ProfileStage.kindOf("n2@group-000000000000-StateMachineUpdater"))
-                .isEqualTo(ProfileStage.kindOf("n3@group-000000000000-StateMachineUpdater"));
-        assertThat(ProfileStage.kindOf("assent-delivery-1")).isEqualTo("assent-delivery");
-        assertThat(ProfileStage.kindOf("G1 Conc#0")).isEqualTo(ProfileStage.kindOf("G1 Conc#1"));
-    }
-
-    @Test
-    void a_ratio_is_that_of_neighbours_in_the_middle_of_all_rounds() {
-        List<TransferSlice> ours = List.of(slice(800), slice(300), slice(200));
-        List<TransferSlice> others = List.of(slice(200), slice(100), slice(100));
-
-        assertThat(TransferSlice.ratio(ours, others)).isEqualTo(3);
-        assertThat(TransferSlice.median(ours, TransferSlice::cost)).isEqualTo(300);
-    }
-
-    private static TransferSlice slice(double cost) {
-        return new TransferSlice(1, 1, cost / 4, cost / 2, cost / 4, "0");
-    }
 
     @Test
     void what_another_process_counted_becomes_a_slice() {
@@ -84,8 +25,7 @@ class StageTest {
                 Map.of(TransferSlice.SERVICES, 1_000.0, TransferSlice.DATABASES, 0.0),
                 Map.of(TransferSlice.SERVICES, 101_000.0, TransferSlice.DATABASES, 50_000.0));
 
-        assertThat(slice)
-                .isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100, "1: java.sql.SQLException: no connection"));
+        assertThat(slice).isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100));
         assertThat(JtaTransfers.RunResult.parse("500 12.500 0 ").failed()).isZero();
     }
 
@@ -98,9 +38,8 @@ class StageTest {
             figures.add(new PeerFigures.Cell(PeerFixture.Approach.REST_AT, 1), transactions(1));
         }
 
-        assertThat(figures.overNarayana(PeerFixture.Approach.SDK, 64, Measured::rate))
-                .isEqualTo(4);
-        assertThat(figures.table().toString()).contains("| 64 | Assent by its SDK | 60.0 (30.0–100) |", "| 4.00 x |");
+        assertThat(figures.overNarayana(PeerFixture.Approach.SDK, 64)).isEqualTo(4);
+        assertThat(figures.table().toString()).contains("| 64 | Assent, SDK | 60.0 (30.0–100) |", "| 4.00 |");
     }
 
     private static Measured transactions(int count) {
@@ -108,17 +47,40 @@ class StageTest {
         for (int i = 0; i < count; i++) {
             tally.add(new Attempt(Attempt.COMMITTED, null, 1), 1);
         }
-        return new Measured(tally, 1, Map.of(PeerFixture.CPU, 100.0, PeerFixture.MESSAGES, 4.0));
+        return new Measured(tally, 1, Map.of(PeerFixture.CPU, 100.0));
     }
 
     @Test
     void a_cluster_is_warm_with_the_first_window_near_its_later_rate() {
         PeerFigures figures = new PeerFigures();
-        figures.add(new PeerFigures.Cell(PeerFixture.Approach.SDK, 256), transactions(100));
-        figures.first(List.of(transactions(10), transactions(79)));
-        assertThat(figures.secondsUntilWarm()).isNaN();
+        PeerFigures.Cell cell = new PeerFigures.Cell(PeerFixture.Approach.SDK, 256);
+        figures.add(cell, transactions(100));
 
-        figures.first(List.of(transactions(10), transactions(79), transactions(80), transactions(99)));
-        assertThat(figures.secondsUntilWarm()).isEqualTo(3);
+        assertThat(figures.describeWarmUp(cell, List.of(transactions(10), transactions(79))))
+                .contains("had not reached 80% of its warm throughput after 2 s");
+        assertThat(figures.describeWarmUp(
+                        cell, List.of(transactions(10), transactions(79), transactions(80), transactions(99))))
+                .contains("cluster reached 80% of its warm throughput after 3 s");
+    }
+
+    @Test
+    void a_failover_is_divided_by_the_logs_of_all_nodes_and_the_first_commit_of_the_new_leader() {
+        Elections elections = new Elections(List.of(
+                "2026-01-01T00:00:01.000Z INFO n1: changes role from  FOLLOWER to CANDIDATE at term 0",
+                "2026-01-01T00:00:01.100Z INFO n1: changes role from CANDIDATE to LEADER at term 1",
+                "2026-01-01T00:00:01.200Z INFO Became leader: group=0 term=1",
+                "2026-01-01T00:00:10.600Z INFO n2: changes role from  FOLLOWER to CANDIDATE at term 1",
+                "2026-01-01T00:00:10.700Z INFO n2: changes role from CANDIDATE to LEADER at term 2",
+                "2026-01-01T00:00:10.750Z INFO Became leader: group=0 term=2",
+                "2026-01-01T01:00:10.400+01:00 INFO n3: changes role from  FOLLOWER to CANDIDATE at term 1"));
+        Instant killed = Instant.parse("2026-01-01T00:00:10Z");
+        Timeline commits = new Timeline();
+        LongStream.of(-10, 300, 1_000, 1_010).forEach(millis -> commits.add(millis * 1_000_000));
+
+        assertThat(Failover.of(elections, commits, killed, 0, 1_500_000_000L))
+                .isEqualTo(new Failover(0.4, 0.3, 0.05, 0.25, 1));
+        assertThat(Failover.of(elections, commits, killed, 0, 3_010_000_000L).withoutCommits())
+                .isEqualTo(2);
+        assertThat(elections.countLeadersSince(killed)).isOne();
     }
 }

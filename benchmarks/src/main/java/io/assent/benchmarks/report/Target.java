@@ -1,0 +1,40 @@
+package io.assent.benchmarks.report;
+
+/** The performance targets of the project. The performance page has a table with one row for each. */
+public enum Target {
+    TRANSFER_COST("transfers", "CPU time of a PostgreSQL transfer, relative to two local transactions"),
+    THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),
+    THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
+    GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
+    REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
+    FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),
+    STARTUP("startup", "Time from start to ready");
+
+    private final String stage;
+    private final String title;
+
+    Target(String stage, String title) {
+        this.stage = stage;
+        this.title = title;
+    }
+
+    String stage() {
+        return stage;
+    }
+
+    String title() {
+        return title;
+    }
+
+    Limit limit() {
+        return switch (this) {
+            case TRANSFER_COST -> Limit.atMost(2.2, " x");
+            case THROUGHPUT_OF_64 -> Limit.atLeast(5, " x");
+            case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");
+            case GOODPUT -> Limit.atLeast(80, "%");
+            case REJECTION -> Limit.atMost(100, " ms");
+            case FAILOVER -> Limit.atMost(1, " s");
+            case STARTUP -> Limit.atMost(4, " s");
+        };
+    }
+}
