@@ -74,8 +74,16 @@ public sealed interface BranchEvent {
     /** The last business call requested the vote ahead of PREPARE. The response is {@link BranchAction.ReportVote}. */
     record VoteRequested() implements BranchEvent {}
 
-    /** This instance abandons the branch's unprepared work because it is shutting down. */
-    record WorkAbandoned() implements BranchEvent {}
+    /** This instance abandons the branch's unprepared work. The event is ignored if the branch has none. */
+    record WorkAbandoned(AbandonReason reason) implements BranchEvent {}
+
+    /** The reasons for abandoning unprepared work. */
+    enum AbandonReason {
+        /** The instance is shutting down. */
+        SHUTDOWN,
+        /** A lookup has shown that the transaction has ended without the branch (rule P12). */
+        TRANSACTION_ENDED
+    }
 
     /**
      * {@link BranchAction.EndAndPrepare} completed.

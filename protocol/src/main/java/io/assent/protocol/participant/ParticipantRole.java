@@ -47,7 +47,7 @@ final class ParticipantRole {
                 yield new WorkEvents(branch).onWorkNotBegun(e.obstacle());
             }
             case BranchEvent.VoteRequested e -> new WorkEvents(branch).onVoteRequested();
-            case BranchEvent.WorkAbandoned e -> new WorkEvents(branch).onWorkAbandoned();
+            case BranchEvent.WorkAbandoned e -> new WorkEvents(branch).onWorkAbandoned(e.reason());
 
             case BranchEvent.DeadlinePassed e -> onDeadlinePassed();
             case BranchEvent.HorizonPassed e -> onHorizonPassed();

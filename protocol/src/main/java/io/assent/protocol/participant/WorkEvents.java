@@ -125,13 +125,16 @@ final class WorkEvents {
         return branch.emit(new BranchAction.ReportVote(vote));
     }
 
-    BranchStep onWorkAbandoned() {
+    BranchStep onWorkAbandoned(BranchEvent.AbandonReason reason) {
         PendingOperation pending = branch.operation();
         if (!(branch.condition() instanceof Working) || pending != null && pending.stage() != Stage.AWAITING_WORK) {
             return branch.emit();
         }
-        return branch.abandon(
-                pending != null ? pending : PendingOperation.of(new LocalAbort()), AbortTexts.SHUTTING_DOWN);
+        String text = switch (reason) {
+            case SHUTDOWN -> AbortTexts.SHUTTING_DOWN;
+            case TRANSACTION_ENDED -> AbortTexts.COORDINATOR_ABORTED;
+        };
+        return branch.abandon(pending != null ? pending : PendingOperation.of(new LocalAbort()), text);
     }
 
     private BranchStep reject(Refusal reason) {

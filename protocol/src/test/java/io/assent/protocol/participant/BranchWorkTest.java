@@ -227,11 +227,32 @@ class BranchWorkTest {
         void shutdownDoesNotLetAPrepareWait() {
             running()
                     .hears(prepare())
-                    .on(new WorkAbandoned())
+                    .on(new WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN))
                     .does(new CancelUnit())
                     .on(new UnitEnded(false))
                     .rollsBackLiveAndBuries()
                     .does(votedNo(AbortTexts.SHUTTING_DOWN));
+        }
+
+        @Test
+        @Tag("P12")
+        void theEndOfTheTransactionCancelsTheCallAndIsTheReasonForLaterVotes() {
+            running()
+                    .on(new WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED))
+                    .does(new CancelUnit())
+                    .on(new UnitEnded(false))
+                    .rollsBackLiveAndBuries()
+                    .does()
+                    .hears(prepare())
+                    .does(votedNo(AbortTexts.COORDINATOR_ABORTED));
+        }
+
+        @Test
+        @Tag("P12")
+        void theEndOfTheTransactionDoesNotAffectABranchThatHasPreparedSinceTheLookup() {
+            BranchScript.prepared()
+                    .on(new WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED))
+                    .does();
         }
 
         @Test

@@ -352,7 +352,7 @@ final class ParticipantProcess {
             if (since == life && slot.running == running) {
                 running.enlisted = true;
                 if (!mayAnswer && slot.branch.operation() == null) {
-                    feed(slot, new BranchEvent.WorkAbandoned());
+                    feed(slot, new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN));
                 }
                 goOn(slot);
             }

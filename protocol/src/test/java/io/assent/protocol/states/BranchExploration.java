@@ -131,7 +131,7 @@ final class BranchExploration extends Exploration<BranchWorld> {
             happen(world, new BranchEvent.OutcomeLearned(LookupOutcome.EXPIRED));
         }
         happen(world, new BranchEvent.VoteRequested());
-        happen(world, new BranchEvent.WorkAbandoned());
+        happen(world, new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN));
         happen(world, new BranchEvent.FoundPrepared(null, null));
         happen(world, new BranchEvent.OutcomeNotLearned(true));
         happen(world, new BranchEvent.OutcomeNotLearned(false));

@@ -52,7 +52,8 @@ public final class BranchDrain implements SmartLifecycle {
         while (!until.isOver() && branches.countWorking() + branches.countPrepared() > 0) {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
-        branches.all().forEach(branch -> branch.dispatch(new BranchEvent.WorkAbandoned()));
+        branches.all()
+                .forEach(branch -> branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN)));
         long prepared = branches.countPrepared();
         if (prepared > 0) {
             LOG.warn(

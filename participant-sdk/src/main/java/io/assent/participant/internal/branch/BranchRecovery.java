@@ -27,16 +27,17 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
- * Recovers in-doubt branches, and notifies branches when their deadline has passed.
+ * Recovers in-doubt branches, rolls back orphaned ones, and notifies branches when their deadline has passed.
  *
  * <p>It scans the resource for prepared branches at startup and periodically. It then polls the coordinators for the
  * outcome of each in-doubt branch, because a prepared branch never decides on its own.
  */
 public final class BranchRecovery implements SmartLifecycle, DisposableBean {
 
+    static final int MAX_LOOKUP_SIZE = 1000;
+
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
-    private static final int MAX_LOOKUP_SIZE = 1000;
 
     /** How long shutdown waits for running tasks. Long enough for a lookup and the actions that follow from it. */
     private static final Duration SHUTDOWN_TIMEOUT = LOOKUP_TIMEOUT.plusSeconds(5);
@@ -78,7 +79,7 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
         this.notices = notices;
         this.scanInterval = scanInterval;
         this.tasks = new RecoveryTasks(SHUTDOWN_TIMEOUT);
-        scheduler.setPoolSize(4); // So that a slow database or coordinator cannot delay deadlines.
+        scheduler.setPoolSize(5); // So that a slow database or coordinator cannot delay deadlines.
         scheduler.setDaemon(true);
         // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
         scheduler.setWaitForTasksToCompleteOnShutdown(true);
@@ -112,6 +113,17 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
                 TICK,
                 () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> dispatch(branch, event))));
         schedule(TICK, this::lookUp);
+        OrphanedBranches orphans = new OrphanedBranches(branches, coordinators);
+        schedule(TICK, () -> orphans.find().forEach(this::rollBackOrphan));
+    }
+
+    private void rollBackOrphan(LiveBranch branch) {
+        run(branch, () -> {
+            LOG.info(
+                    "Rolling back a branch whose transaction has ended without it: transaction={}",
+                    branch.transaction());
+            branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED));
+        });
     }
 
     private void dispatch(LiveBranch branch, BranchEvent event) {

@@ -130,8 +130,8 @@ public final class BranchWork {
         Optional<BranchMember> previous = ownMember(context);
         checkCanBegin(context, transaction, previous);
         boolean newCall = context.isInitiated() || previous.isEmpty();
-        LiveBranch.WorkRequest terms =
-                new LiveBranch.WorkRequest(token(context, previous), newCall, !readOnly, isolation, context.deadline());
+        LiveBranch.WorkRequest terms = new LiveBranch.WorkRequest(
+                token(context, previous), newCall, !readOnly, context.isInitiated(), isolation, context.deadline());
         UnitOfWork unit;
         try {
             unit = branches.begin(

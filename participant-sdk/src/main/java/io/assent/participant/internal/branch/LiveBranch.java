@@ -66,6 +66,7 @@ final class LiveBranch {
     private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
     private Isolation isolation = Isolation.DEFAULT;
     private boolean dropped;
+    private volatile boolean knownToInitiator;
 
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
     private volatile @Nullable Deadline preCommitDeadline;
@@ -105,9 +106,18 @@ final class LiveBranch {
         void cancel();
     }
 
-    /** The parameters of a request to work in a branch. */
+    /**
+     * The parameters of a request to work in a branch.
+     *
+     * @param byInitiator whether the work belongs to the initiator itself, rather than to a call that it has made
+     */
     record WorkRequest(
-            @Nullable String token, boolean newCall, boolean writing, Isolation isolation, Deadline deadline) {}
+            @Nullable String token,
+            boolean newCall,
+            boolean writing,
+            boolean byInitiator,
+            Isolation isolation,
+            Deadline deadline) {}
 
     LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
         this.transaction = state.transaction();
@@ -129,6 +139,11 @@ final class LiveBranch {
     /** Returns the lookup schedule if the branch is in doubt, otherwise empty. */
     Optional<LookupBackoff> inDoubt() {
         return state.isInDoubt() ? Optional.of(collaborators.lookupBackoff()) : Optional.empty();
+    }
+
+    /** Returns whether the branch has unprepared work of which the initiator may know nothing. */
+    boolean mayBeOrphaned() {
+        return !knownToInitiator && state.condition() instanceof BranchCondition.Working && state.explanation() == null;
     }
 
     /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
@@ -161,6 +176,7 @@ final class LiveBranch {
             }
             deadline = request.deadline();
             isolation = request.isolation();
+            knownToInitiator = knownToInitiator || request.byInitiator();
             if (deadline.isOver()) {
                 perform(new BranchEvent.DeadlinePassed());
             }
