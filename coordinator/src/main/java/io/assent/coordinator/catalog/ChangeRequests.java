@@ -7,6 +7,7 @@ import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.NoLeaderException;
+import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.LayoutView;
@@ -22,7 +23,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +41,6 @@ public final class ChangeRequests {
 
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
     private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(1);
-    private static final Pattern NODE_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final String NODE = CatalogClient.NODES + "/{id}";
 
     private final Logs logs;
@@ -157,7 +156,7 @@ public final class ChangeRequests {
     }
 
     private static String checked(@Nullable String id) {
-        if (id == null || !NODE_ID.matcher(id).matches()) {
+        if (id == null || !NodeProperties.ID.matcher(id).matches()) {
             throw RefusedRequestException.ofField(
                     "id", "must be a node ID of 1 to 64 letters, digits, dots, dashes or underscores");
         }

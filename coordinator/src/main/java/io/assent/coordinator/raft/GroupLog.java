@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.GroupPlacement;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
@@ -34,6 +35,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -286,7 +288,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         long term = current.getInfo().getCurrentTerm();
         return new Leadership(
                 term,
-                leader == null ? null : ReplicaId.nodeOf(leader.toString()),
+                leader == null ? null : ClusterNode.nodeOf(leader.toString()),
                 leaderTerm != 0 && leaderTerm == term);
     }
 

@@ -94,7 +94,7 @@ final class Membership {
         if (!replicaIds(configuration.getCurrentPeers()).contains(self)) {
             return false;
         }
-        if (self.equals(ReplicaId.nodeOf(self)) || isCommitted(division, configuration)) {
+        if (self.equals(ClusterNode.nodeOf(self)) || isCommitted(division, configuration)) {
             return true; // A node's first replica is an initial member.
         }
         try {
@@ -158,8 +158,8 @@ final class Membership {
         List<String> staying = topology.get().placement(log.group()).target();
         return Replicas.followers(division).stream()
                 .filter(follower -> follower.millisSinceResponse() <= maxSilenceMillis && to.test(follower.replica()))
-                .max(Comparator.comparing(
-                                (Replicas.Follower follower) -> staying.contains(ReplicaId.nodeOf(follower.replica())))
+                .max(Comparator.comparing((Replicas.Follower follower) ->
+                                staying.contains(ClusterNode.nodeOf(follower.replica())))
                         .thenComparingLong(Replicas.Follower::matchIndex))
                 .map(Replicas.Follower::replica);
     }
@@ -185,10 +185,10 @@ final class Membership {
                 .filter(follower -> follower.matchIndex() >= configuration.getLogEntryIndex())
                 .forEach(follower -> behind.remove(follower.replica()));
         return Optional.of(new ReplicaChange.Voters(
-                ReplicaId.nodeOf(log.replica()),
-                members.stream().map(ReplicaId::nodeOf).toList(),
+                ClusterNode.nodeOf(log.replica()),
+                members.stream().map(ClusterNode::nodeOf).toList(),
                 isStable(log, division, configuration),
-                behind.stream().map(ReplicaId::nodeOf).toList()));
+                behind.stream().map(ClusterNode::nodeOf).toList()));
     }
 
     /**
@@ -216,7 +216,7 @@ final class Membership {
         RaftConfiguration configuration = division.getRaftConf();
         List<RaftPeer> members = List.copyOf(configuration.getCurrentPeers());
         List<RaftPeer> others = members.stream()
-                .filter(peer -> !ReplicaId.nodeOf(peer.getId().toString()).equals(node.id()))
+                .filter(peer -> !ClusterNode.nodeOf(peer.getId().toString()).equals(node.id()))
                 .map(this::atCurrentAddress)
                 .toList();
         if (isStable(log, division, configuration) && adds == (others.size() == members.size())) {
@@ -233,7 +233,7 @@ final class Membership {
     private RaftPeer atCurrentAddress(RaftPeer member) {
         String replica = member.getId().toString();
         return topology.get()
-                .peer(ReplicaId.nodeOf(replica))
+                .peer(ClusterNode.nodeOf(replica))
                 .map(peer -> peer.replica(replica))
                 .orElse(member);
     }
@@ -251,7 +251,7 @@ final class Membership {
             return CompletableFuture.completedFuture(toMembers(members, CHANGE_IN_PROGRESS));
         }
         Optional<RaftPeer> existing = members.stream()
-                .filter(peer -> ReplicaId.nodeOf(peer.getId().toString()).equals(node))
+                .filter(peer -> ClusterNode.nodeOf(peer.getId().toString()).equals(node))
                 .findFirst();
         String obstacle;
         if (existing.isEmpty()) {

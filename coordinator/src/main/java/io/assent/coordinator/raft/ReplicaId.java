@@ -27,14 +27,9 @@ final class ReplicaId {
         return node + SEPARATOR + HexFormat.of().formatHex(random);
     }
 
-    /** Returns the id of the node that hosts a replica. */
-    static String nodeOf(String replica) {
-        return ClusterNode.nodeOf(replica);
-    }
-
     /** Returns whether an id has the form that {@link #generate} generates for the given node. */
     static boolean isGeneratedFor(String node, String replica) {
         return replica.matches("[A-Za-z0-9._-]{1,64}" + SEPARATOR + "[0-9a-f]{" + 2 * RANDOM_BYTES + "}")
-                && nodeOf(replica).equals(node);
+                && ClusterNode.nodeOf(replica).equals(node);
     }
 }

@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log.Replica;
 import io.assent.coordinator.leader.Log.Role;
+import io.assent.protocol.state.ClusterNode;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -36,7 +37,7 @@ final class Replicas {
     private static Replica of(String node, String self, RaftServer.Division division) {
         String id = division.getRaftConf().getCurrentPeers().stream()
                 .map(peer -> peer.getId().toString())
-                .filter(member -> ReplicaId.nodeOf(member).equals(node))
+                .filter(member -> ClusterNode.nodeOf(member).equals(node))
                 .findFirst()
                 .orElse(null);
         long last = division.getRaftLog().getNextIndex() - 1;
@@ -52,7 +53,7 @@ final class Replicas {
                             node, id, role, follower.matchIndex(), Math.max(0, last - follower.matchIndex()));
                 }
             }
-        } else if (node.equals(ReplicaId.nodeOf(self))) {
+        } else if (node.equals(ClusterNode.nodeOf(self))) {
             return new Replica(node, id, info.isCandidate() ? Role.CANDIDATE : Role.FOLLOWER, last, null);
         } else if (id != null && RaftPeerId.valueOf(id).equals(info.getLeaderId())) {
             return new Replica(node, id, Role.LEADER, null, 0L);

@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.state.ClusterNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ record StoredMembership(Path directory) {
         LogEntryProto stored = read();
         return stored == null
                 ? Set.of()
-                : replicasOf(stored).stream().map(ReplicaId::nodeOf).collect(Collectors.toCollection(TreeSet::new));
+                : replicasOf(stored).stream().map(ClusterNode::nodeOf).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the replicas that an entry lists. During a membership change, these are the new members. */
@@ -122,9 +123,9 @@ record StoredMembership(Path directory) {
      * that is still joining may see its predecessors in the log, but a lone replica never joins.
      */
     private void checkReplica(String replica, LogEntryProto latest, boolean alone) {
-        String node = ReplicaId.nodeOf(replica);
+        String node = ClusterNode.nodeOf(replica);
         for (String member : replicasOf(latest)) {
-            if (!member.equals(replica) && ReplicaId.nodeOf(member).equals(node) && (alone || replica.equals(node))) {
+            if (!member.equals(replica) && ClusterNode.nodeOf(member).equals(node) && (alone || replica.equals(node))) {
                 throw new StartupRefusedException(
                         "The data in " + directory + " belongs to replica " + member + ", but this node would start as "
                                 + replica + ". Its marker file is missing or damaged.",

@@ -18,8 +18,8 @@ import org.springframework.util.StringUtils;
  * @param url Base URL at which other nodes and clients reach this node's REST API. Required to join a cluster and to
  *     grow a single node, unless assent.cluster.nodes lists this node.
  * @param raft Host and port at which other nodes reach this node's Raft server. Set it together with url.
- * @param zone Failure domain of this node, such as an availability zone or a rack. When the cluster changes, the
- *     replicas of each group are spread over as many zones as possible.
+ * @param zone Failure domain of this node, such as an availability zone or a rack. The replicas of each group are spread
+ *     over as many zones as possible.
  */
 @ConfigurationProperties("assent.node")
 public record NodeProperties(
@@ -29,7 +29,8 @@ public record NodeProperties(
         @Nullable String raft,
         @Nullable String zone) {
 
-    static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    /** The form of a node ID. */
+    public static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     @ConstructorBinding
     public NodeProperties {

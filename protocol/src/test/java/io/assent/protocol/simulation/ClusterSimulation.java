@@ -272,7 +272,7 @@ final class ClusterSimulation {
     }
 
     void stopForGood(ClusterHost host) {
-        log(() -> host.id + " stops for good");
+        log(() -> host.id + " stops permanently");
         host.crash();
         host.gone = true;
         groups.forEach(group -> group.delete(host));
