@@ -50,7 +50,7 @@ public record LogProperties(
      * Leader election. Shorter timeouts detect a failed leader sooner, but depose a busy leader more often.
      *
      * @param timeoutMin Lower bound of the random election timeout. A follower starts an election if it receives
-     *     nothing from the leader within that timeout.
+     *     nothing from the leader within that timeout, or sooner if the leader's address refuses connections.
      * @param timeoutMax Upper bound of the random election timeout.
      * @param stepDownWait Time that a leader waits after losing its majority before it starts another election.
      */

@@ -54,7 +54,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     private final DiskSpace space;
     /** Has one thread per periodic task, so that a task that blocks on Ratis does not delay the others. */
     private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(
-            2, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
+            3, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
 
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -172,6 +172,8 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
             directory.updateMarker(topology);
             schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
             schedule(this::checkNode, properties.space().checkInterval());
+            LeaderCrashDetector detector = new LeaderCrashDetector(this::topology, properties.election());
+            schedule(() -> detector.check(groups.values()), LeaderCrashDetector.CHECK_INTERVAL);
             started = true;
         } finally {
             if (!started) {

@@ -99,6 +99,11 @@ final class LogCluster implements AutoCloseable {
         return start(n, create(n, dataDir));
     }
 
+    /** Starts a node with settings of its own. */
+    Node start(int n, Map<String, String> settings) {
+        return start(n, create(new Topology("n" + n, dataDir(n), peers, groups), properties(settings)));
+    }
+
     Node start(int n, Node node) {
         node.raft().start();
         nodes.put(n, node);
@@ -124,9 +129,13 @@ final class LogCluster implements AutoCloseable {
 
     /** A node of another topology that is not started. */
     Node create(Topology topology) {
+        return create(topology, properties);
+    }
+
+    private Node create(Topology topology, LogProperties settings) {
         List<String> deaths = new CopyOnWriteArrayList<>();
         RaftNode raft = new RaftNode(
-                topology, properties, (reason, cause) -> deaths.add(reason), new SimpleMeterRegistry(), certificates);
+                topology, settings, (reason, cause) -> deaths.add(reason), new SimpleMeterRegistry(), certificates);
         List<Recorder> told = new ArrayList<>();
         for (Log log : raft.hosted()) {
             Recorder recorder = new Recorder();

@@ -1,0 +1,150 @@
+package io.assent.coordinator.raft;
+
+import io.assent.protocol.state.ClusterNode;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts an election without waiting for the election timeout when a leader's process has ended.
+ *
+ * <p>The evidence is a missed heartbeat together with a refused connection. The host of a slow or paused leader still
+ * accepts connections, so load causes no additional elections. A lost host refuses nothing, and the election timeout
+ * detects it. A false alarm costs one change of leader, because Raft's safety does not depend on when elections start.
+ *
+ * <p>This class is not thread-safe.
+ */
+final class LeaderCrashDetector {
+
+    static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderCrashDetector.class);
+    private static final int CONNECT_TIMEOUT_MILLIS = 100;
+
+    /** Ratis sends a heartbeat after half of the minimum election timeout. */
+    private static final double MISSED_HEARTBEAT = 0.6;
+
+    /** The delay of each further follower, as a share of that timeout. Simultaneous elections would split the votes. */
+    private static final double STAGGER = 0.5;
+
+    private final Supplier<Topology> topology;
+    private final long electionTimeoutMillis;
+
+    LeaderCrashDetector(Supplier<Topology> topology, LogProperties.Election election) {
+        this.topology = topology;
+        this.electionTimeoutMillis = election.timeoutMin().toMillis();
+    }
+
+    /** Checks the leaders of the given groups, with at most one connection attempt for each node. */
+    void check(Collection<GroupLog> groups) {
+        Topology current = topology.get();
+        Map<Topology.Peer, Boolean> crashed = new HashMap<>();
+        for (GroupLog log : groups) {
+            RaftServer.Division division = log.division();
+            // A replica that is being added or removed must not start an election (E9).
+            if (division == null
+                    || !current.isEstablished(log.group())
+                    || current.placement(log.group()).isChanging(current.self())) {
+                continue;
+            }
+            RaftPeerId leader = division.getInfo().getLeaderId();
+            if (leader != null && isOverdue(division, leader, log.group().number())) {
+                current.peer(ClusterNode.nodeOf(leader.toString()))
+                        .filter(peer -> crashed.computeIfAbsent(peer, LeaderCrashDetector::refusesConnections))
+                        .ifPresent(peer ->
+                                startElection(division, leader, log.group().number()));
+            }
+        }
+    }
+
+    private boolean isOverdue(RaftServer.Division division, RaftPeerId leader, int group) {
+        if (!division.getInfo().isFollower()) {
+            return false;
+        }
+        long silence = silenceMillis(division);
+        if (silence < MISSED_HEARTBEAT * electionTimeoutMillis) {
+            return false;
+        }
+        List<String> candidates = division.getRaftConf().getCurrentPeers().stream()
+                .map(RaftPeer::getId)
+                .filter(replica -> !replica.equals(leader))
+                .map(RaftPeerId::toString)
+                .sorted()
+                .toList();
+        int position = candidates.indexOf(division.getId().toString());
+        // In a group of two, the remaining replica has no majority. The group number spreads the new leaders.
+        return position >= 0
+                && candidates.size() > 1
+                && silence
+                        >= (MISSED_HEARTBEAT + STAGGER * ((position + group) % candidates.size()))
+                                * electionTimeoutMillis;
+    }
+
+    private static long silenceMillis(RaftServer.Division division) {
+        try {
+            return division.getInfo()
+                    .getRoleInfoProto()
+                    .getFollowerInfo()
+                    .getLeaderInfo()
+                    .getLastRpcElapsedTimeMs();
+        } catch (IllegalStateException e) {
+            return 0; // Ratis throws while the role changes.
+        }
+    }
+
+    static boolean refusesConnections(Topology.Peer peer) {
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            socket.connect(new InetSocketAddress(peer.host(), peer.port()), CONNECT_TIMEOUT_MILLIS);
+            return false;
+        } catch (IOException e) {
+            return e instanceof ConnectException;
+        }
+    }
+
+    /** Sends this replica the request with which a leader transfers leadership. Ratis ignores it if the term is over. */
+    private static void startElection(RaftServer.Division division, RaftPeerId leader, int group) {
+        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+        if (last == null) {
+            return;
+        }
+        var request = StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(leader.toByteString())
+                        .setReplyId(division.getId().toByteString())
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                                .setId(division.getMemberId().getGroupId().toByteString())))
+                .setLeaderLastEntry(last.toProto())
+                .build();
+        try {
+            if (last.getTerm() == division.getInfo().getCurrentTerm()
+                    && division.getRaftServer()
+                            .startLeaderElection(request)
+                            .getServerReply()
+                            .getSuccess()) {
+                LOG.info(
+                        "Starting an election, because the leader refuses connections: group={} leader={}",
+                        group,
+                        leader);
+            }
+        } catch (IOException e) {
+            LOG.debug("Failed to start an election: group={}", group, e);
+        }
+    }
+}
