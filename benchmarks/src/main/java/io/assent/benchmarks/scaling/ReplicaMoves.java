@@ -6,6 +6,7 @@ import io.assent.benchmarks.report.Table;
 import io.assent.protocol.api.Sha256;
 import io.assent.protocol.cluster.ClusterRequests;
 import io.assent.protocol.cluster.Placement;
+import io.assent.protocol.cluster.Survey;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
 import java.nio.ByteBuffer;
@@ -73,7 +74,8 @@ final class ReplicaMoves {
         List<ClusterNode> founders = IntStream.rangeClosed(1, initialNodes)
                 .mapToObj(number -> node(number, zoned))
                 .toList();
-        Catalog catalog = Placement.initial(founders, GROUPS, REPLICAS);
+        // Nodes with zones create the catalog when they first start, before any node joins.
+        Catalog catalog = ClusterRequests.seed(Placement.initial(founders, GROUPS, REPLICAS), 1, new Survey(List.of()));
         Join worst = new Join(initialNodes, 0);
         for (int number = initialNodes + 1; number <= finalNodes; number++) {
             Catalog next = ClusterRequests.register(catalog, node(number, zoned));

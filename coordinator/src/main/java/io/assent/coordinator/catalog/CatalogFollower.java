@@ -7,6 +7,7 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.NodeProperties;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
+import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -140,7 +141,8 @@ final class CatalogFollower {
             others.fetch().ifPresent(this::offer);
         }
         boolean upToDate = catalog.node(self.id())
-                .filter(listed -> !catalog.isStored() || listed.equals(self.withState(listed.state())))
+                .filter(listed ->
+                        catalog.isStored() ? listed.equals(self.withState(listed.state())) : !needsCatalogForZone())
                 .isPresent();
         if (upToDate) {
             return;
@@ -157,6 +159,17 @@ final class CatalogFollower {
                 }
             }
         }
+    }
+
+    /**
+     * Returns whether this node's zone can affect where the replicas belong. The configured placement ignores zones, so
+     * such a node registers, which creates the catalog.
+     */
+    private boolean needsCatalogForZone() {
+        Catalog configured = layout.catalog();
+        return self().zone() != null
+                && configured.nodes().size() > configured.replicas()
+                && logs.hosted().stream().anyMatch(log -> log.state().version() >= ClusterVersion.MEMBERSHIP);
     }
 
     private void logObstacle(CompletionException failure) {

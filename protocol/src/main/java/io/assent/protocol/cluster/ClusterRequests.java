@@ -25,7 +25,8 @@ public final class ClusterRequests {
     private ClusterRequests() {}
 
     /**
-     * Returns the first stored form of a configured catalog, with the replica ids and zones that the nodes report.
+     * Returns the first stored form of a configured catalog, with the replica ids and zones that the nodes report. The
+     * configured placement ignores zones, so its target spreads the replicas over them.
      *
      * @param cluster a random id other than 0
      */
@@ -42,7 +43,9 @@ public final class ClusterRequests {
                 catalog = catalog.withNode(report.node());
             }
         }
-        return catalog;
+        return catalog.nodes().stream().anyMatch(node -> node.zone() != null)
+                ? Placement.retarget(catalog, null)
+                : catalog;
     }
 
     /** Adds a node, or updates the replica id, URL or zone of a listed one. */
@@ -120,16 +123,13 @@ public final class ClusterRequests {
         if (node.state() == State.DRAINING && hosted.isEmpty()) {
             return catalog.withoutNode(id);
         }
-        boolean responds = survey.node(id).isPresent();
+        String obstacle = node.state() == State.DRAINING
+                ? "Node " + id + " is still draining the groups " + hosted + ". Wait until it is DRAINED."
+                : "Node " + id + " has not been drained. Drain it first.";
         require(
-                force && !responds,
-                (node.state() == State.DRAINING
-                                ? "Node " + id + " is still draining the groups " + hosted
-                                        + ". Wait until it is DRAINED."
-                                : "Node " + id + " has not been drained. Drain it first.")
-                        + (responds
-                                ? force ? " Only a node that does not respond can be removed by force." : ""
-                                : " It does not respond. If it will never return, add force=true."));
+                survey.node(id).isEmpty(),
+                obstacle + (force ? " Only a node that does not respond can be removed by force." : ""));
+        require(force, obstacle + " It does not respond. If it will never return, add force=true.");
         require(
                 catalog.nodesIn(State.ACTIVE).stream().anyMatch(other -> !other.equals(id)),
                 "Node " + id + " is the last active node. Add a node or cancel a drain first.");

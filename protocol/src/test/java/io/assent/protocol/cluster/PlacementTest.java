@@ -39,6 +39,18 @@ class PlacementTest {
         assertThat(targets(Placement.initial(nodes, 8, 3))).isEqualTo(targets(cluster(5, 8, 3)));
     }
 
+    @Test
+    void theFirstCatalogSpreadsTheReplicasOverZonesSoThatAJoinMovesOnlyItsShare() {
+        List<ClusterNode> nodes = IntStream.rangeClosed(1, 30)
+                .mapToObj(i -> node("n" + i, "z" + i % 3))
+                .toList();
+
+        Catalog seeded = ClusterRequests.seed(Placement.initial(nodes, 256, 3), 7, new Survey(List.of()));
+
+        assertThat(zoneCounts(seeded)).containsOnly(3L);
+        assertJoinMovesOnlyTheShare(complete(seeded), node("new", "z1"));
+    }
+
     @ParameterizedTest
     @CsvSource({"3, 4", "3, 16", "4, 64", "9, 100", "99, 256", "999, 1024"})
     void aJoiningNodeGetsItsShareAndNothingElseMoves(int nodes, int groups) {

@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,6 +68,29 @@ class ChangedClusterIT {
         fetchesALostCatalogAndAnnouncesANewUrl("n2");
         replacesADeadNode("n3", "n4");
         shrinksTo("n4", "n1", "n2");
+    }
+
+    @Test
+    void aNewClusterSpreadsItsReplicasOverZonesWithoutARequest() {
+        Map<String, String> zones = Map.of("n1", "a", "n2", "a", "n3", "b", "n4", "c");
+        zones.forEach((id, zone) -> {
+            List<String> arguments = new ArrayList<>(nodes.listing("n1", "n2", "n3", "n4"));
+            arguments.addAll(List.of("--assent.node.zone=" + zone, "--assent.cluster.groups=3"));
+            nodes.start(id, arguments);
+        });
+        nodes.awaitReady();
+        nodes.addKeys(10);
+
+        Polling.until(
+                "every node has its zone",
+                Timeouts.CONDITION,
+                () -> nodes.awaitSettled().nodes().stream().allMatch(node -> node.zone() != null));
+
+        assertThat(nodes.awaitSettled().groups())
+                .allSatisfy(group -> assertThat(group.nodes()).map(zones::get).containsExactly("a", "b", "c"));
+        assertThat(nodes.members())
+                .anySatisfy(node -> assertThat(node.log()).content().contains("Adding a replica"));
+        nodes.verifyKeys();
     }
 
     private void rejoinsAfterLosingItsData(String id) throws IOException {
