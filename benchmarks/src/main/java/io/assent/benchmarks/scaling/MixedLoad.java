@@ -46,7 +46,8 @@ final class MixedLoad implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
-    private static final int REPEAT_CALLERS = 16;
+    private static final int CALLERS = 16;
+    private static final int WARM_UP_ROUND = 150;
 
     /**
      * One transaction. The times are {@link System#nanoTime} values.
@@ -87,8 +88,16 @@ final class MixedLoad implements AutoCloseable {
         this.audit = audit;
     }
 
-    void start() {
+    /** Runs transactions as fast as possible, so that the nodes have compiled their code as in a cluster in service. */
+    void warmUp(Duration duration) {
         client.cluster(Deadline.in(TIMEOUT)); // A service does this at startup.
+        Deadline until = Deadline.in(duration);
+        while (!until.isOver()) {
+            Callers.each(WARM_UP_ROUND, CALLERS, this::run);
+        }
+    }
+
+    void start() {
         AtomicLong numbers = new AtomicLong();
         var unused = clock.scheduleAtFixedRate(
                 () -> callers.execute(() -> run(numbers.getAndIncrement())),
@@ -169,7 +178,7 @@ final class MixedLoad implements AutoCloseable {
 
     /** Repeats the begin request of every key. */
     void repeatAllKeys() {
-        Callers.each(keys.size(), REPEAT_CALLERS, number -> repeat(keys.get((int) number)));
+        Callers.each(keys.size(), CALLERS, number -> repeat(keys.get((int) number)));
     }
 
     /** Returns the number of repeated begin requests. */

@@ -60,8 +60,8 @@ public final class ScalingStage {
             MixedLoad load = new MixedLoad(cluster.urls(), members(participants.base()), 2 * GROUPS, audit);
             PlannedChanges changes = new PlannedChanges(cluster, control, report);
             try (load) {
+                load.warmUp(settings.warmUp());
                 load.start();
-                Polling.pause(settings.warmUp());
                 changes.run(2 * GROUPS, settings.window(), settings.steady());
             }
             reportPeriods(changes.periods(), load, report);
