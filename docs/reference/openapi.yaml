@@ -836,6 +836,199 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/leases:
+    post:
+      tags:
+      - transactions
+      summary: Begin several transactions ahead of time
+      description: "Begins up to 256 TWO_PHASE or THREE_PHASE transactions with the\
+        \ same settings. Each may be put to use within 500 ms of the request, and\
+        \ its timeout is longer by that time. Release those that remain unused."
+      operationId: leaseTransactions
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/LeaseRequest"
+            example:
+              begin:
+                name: order
+                timeout: 10s
+              count: 2
+        required: true
+      responses:
+        "201":
+          description: "The IDs of the transactions, which may be fewer than requested"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LeasedIds"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/leases/release:
+    post:
+      tags:
+      - transactions
+      summary: Release unused transactions of a lease
+      description: Aborts the transactions without counting them as aborts or recording
+        them in the history.
+      operationId: releaseTransactions
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/LeasedIds"
+            example:
+              transactions:
+              - 0006mpbvvv4j81d5000000800000674t9d9jqfta
+        required: true
+      responses:
+        "202":
+          description: The IDs of the transactions whose abort has been requested
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LeasedIds"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/cluster/nodes:
     post:
       tags:
@@ -2791,6 +2984,28 @@ components:
       - branch
       - outcome
       - transaction
+    LeaseRequest:
+      type: object
+      properties:
+        begin:
+          $ref: "#/components/schemas/BeginRequest"
+          description: the body of the begin request that applies to each transaction
+        count:
+          type: integer
+          format: int32
+          description: "the number of transactions, from 1 to 256"
+      required:
+      - count
+    LeasedIds:
+      type: object
+      properties:
+        transactions:
+          type: array
+          description: the IDs of at most 256 transactions of one lease
+          items:
+            type: string
+      required:
+      - transactions
     JoinForm:
       type: object
       properties:

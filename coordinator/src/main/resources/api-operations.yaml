@@ -67,6 +67,29 @@ POST /v1/transactions/{id}/abort:
       description: The outcome is not known yet
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
 
+POST /v1/leases:
+  operationId: leaseTransactions
+  tags: [transactions]
+  summary: Begin several transactions ahead of time
+  description: >-
+    Begins up to 256 TWO_PHASE or THREE_PHASE transactions with the same settings. Each may be put to use within 500 ms
+    of the request, and its timeout is longer by that time. Release those that remain unused.
+  responses:
+    "201":
+      description: The IDs of the transactions, which may be fewer than requested
+      content: {application/json: {schema: {$ref: "#/components/schemas/LeasedIds"}}}
+
+POST /v1/leases/release:
+  operationId: releaseTransactions
+  tags: [transactions]
+  summary: Release unused transactions of a lease
+  description: >-
+    Aborts the transactions without counting them as aborts or recording them in the history.
+  responses:
+    "202":
+      description: The IDs of the transactions whose abort has been requested
+      content: {application/json: {schema: {$ref: "#/components/schemas/LeasedIds"}}}
+
 POST /v1/batch:
   operationId: sendBatch
   tags: [transactions]

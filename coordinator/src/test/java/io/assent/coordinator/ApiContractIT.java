@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.web.server.LocalServerPort;
 
@@ -33,6 +34,34 @@ class ApiContractIT extends SingleNodeFixture {
         assertThat(reply.text("/state")).isEqualTo("ACTIVE");
         assertThat(api.get("/v1/transactions/" + id).expect(200).text("/labels/order"))
                 .isEqualTo("17");
+    }
+
+    @Test
+    @Tag("L10")
+    void aLeasedTransactionIsPendingUntilItIsUsedOrReleased() {
+        Api.Reply lease =
+                api.post("/v1/leases", "{'begin':{'name':'leased'},'count':2}").expect(201);
+        String used = lease.text("/transactions/0");
+        String unused = lease.text("/transactions/1");
+        assertThat(lookUp(unused)).isEqualTo("PENDING");
+
+        assertThat(commit(used, branch("a")).expect(200).text("/name")).isEqualTo("leased");
+        api.post("/v1/leases/release", "{'transactions':['" + used + "','" + unused + "']}")
+                .expect(202);
+
+        await().atMost(PATIENCE).until(() -> lookUp(unused).equals("ABORTED"));
+        assertThat(lookUp(used)).isEqualTo("COMMITTED");
+        assertThat(api.get("/v1/transactions?name=leased")
+                        .expect(200)
+                        .response()
+                        .body())
+                .doesNotContain(unused);
+    }
+
+    private String lookUp(String id) {
+        return api.post("/v1/outcomes/lookup", "{'branches':[{'transaction':'" + id + "','branch':'a'}]}")
+                .expect(200)
+                .text("/outcomes/0/outcome");
     }
 
     @Test

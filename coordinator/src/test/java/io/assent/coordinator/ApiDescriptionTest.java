@@ -92,6 +92,8 @@ class ApiDescriptionTest {
                         "watchEvents",
                         "findTransactions",
                         "resolveBranch",
+                        "leaseTransactions",
+                        "releaseTransactions",
                         "sendBatch",
                         "lookUpOutcomes",
                         "getParticipants",

@@ -72,6 +72,8 @@ class RouteAccessTest {
             Map.entry("POST /v1/transactions/{id}/commit", "INITIATOR"),
             Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR"),
             Map.entry("POST /v1/transactions/{id}/resolution", "OPERATOR"),
+            Map.entry("POST /v1/leases", "INITIATOR"),
+            Map.entry("POST /v1/leases/release", "INITIATOR"),
             Map.entry("POST /v1/batch", EVERY_CLIENT), // Of which each item is judged: see below.
             Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),

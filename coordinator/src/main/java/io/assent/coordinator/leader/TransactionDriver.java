@@ -192,7 +192,7 @@ final class TransactionDriver {
         waiters.completeReached(entry);
         waiters.drop(entry);
         table.remove(entry);
-        if (entry.role().outcome() != null) {
+        if (entry.role().outcome() != null && !entry.isUnusedLease()) {
             Transaction ended = entry.toView();
             context.settings().observer().ended(ended);
             context.settings().archive().add(ended, entry.timeline()::read);

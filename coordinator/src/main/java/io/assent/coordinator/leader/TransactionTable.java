@@ -82,6 +82,12 @@ final class TransactionTable implements LeaderTable {
             return description;
         }
 
+        /** Returns whether the transaction was leased and then released. It is not counted or listed as an abort. */
+        boolean isUnusedLease() {
+            return Transaction.UNUSED_LEASE.equals(role.reason())
+                    && role.members().isEmpty();
+        }
+
         /** Returns the decision time, or 0. The role has none for most aborts, because they are not logged with one. */
         long decidedAt() {
             long logged = role.decidedAt();
@@ -296,7 +302,7 @@ final class TransactionTable implements LeaderTable {
     /** Removes a transaction from the table (L7). If it has an outcome, it moves to the cache of recent ones. */
     void remove(Entry entry) {
         Outcome outcome = entry.role().outcome();
-        if (outcome == Outcome.ABORTED) {
+        if (outcome == Outcome.ABORTED && !entry.isUnusedLease()) {
             recentAborted.add(entry);
         } else if (outcome == Outcome.COMMITTED) {
             recentCommitted.add(entry);

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchRequest;
 import io.assent.protocol.api.CommitBranch;
+import io.assent.protocol.api.LeaseRequest;
+import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ResolutionRequest;
 import io.assent.protocol.message.VotesForm;
@@ -47,6 +49,8 @@ final class ApiSchemas implements ModelConverter {
             LookupRequest.Item.class, List.of("transaction", "branch"),
             ResolutionRequest.class, List.of("branch", "outcome", "reason"),
             BatchRequest.class, List.of("requests"),
+            LeaseRequest.class, List.of("count"),
+            LeasedIds.class, List.of("transactions"),
             VotesForm.class, List.of("acceptor", "incarnation", "votes"),
             VotesForm.Item.class, List.of("transaction", "branch", "participants"));
 

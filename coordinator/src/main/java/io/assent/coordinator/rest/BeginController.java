@@ -66,9 +66,15 @@ final class BeginController {
     }
 
     /** Validates and admits a begin request. {@code keys} are the values of its {@code Idempotency-Key} header. */
-    LeaderCall call(@Nullable BeginRequest body, List<String> keys, Caller caller, String path) {
+    Group.Begin admit(@Nullable BeginRequest body, List<String> keys, Caller caller) {
         Group.Begin begin = read(body == null ? new BeginRequest(null, null, null, null, null) : body, keys, caller);
         admission.admit();
+        return begin;
+    }
+
+    /** {@linkplain #admit Admits} a begin request, and returns the call to the leader. */
+    LeaderCall call(@Nullable BeginRequest body, List<String> keys, Caller caller, String path) {
+        Group.Begin begin = admit(body, keys, caller);
         return LeaderCall.of(
                 routing.homeOf(begin.key()), limits.waitDefault(), group -> group.begin(begin), (result, group) -> {
                     String key = begin.key();

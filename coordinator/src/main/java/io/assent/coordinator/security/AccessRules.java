@@ -38,6 +38,8 @@ public final class AccessRules {
             rule(POST, "/v1/transactions", INITIATOR),
             rule(POST, "/v1/transactions/{id}/commit", INITIATOR),
             rule(POST, "/v1/transactions/{id}/abort", INITIATOR),
+            rule(POST, "/v1/leases", INITIATOR),
+            rule(POST, "/v1/leases/release", INITIATOR),
             rule(POST, "/v1/batch", Role.values()), // Each batch item is checked against its own rule.
             rule(POST, "/v1/outcomes/lookup", PARTICIPANT),
             rule(POST, "/v1/acceptor/votes", PARTICIPANT),

@@ -40,11 +40,13 @@ public final class InitiatorAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(CoordinatorClient.class)
     RestCoordinatorClient assentCoordinatorClient(InitiatorProperties properties, ServiceSecurity security) {
-        return new RestCoordinatorClient(
+        RestCoordinatorClient client = new RestCoordinatorClient(
                 security.forCoordinators(),
                 properties.coordinators(),
                 properties.initiator().connectTimeout(),
                 properties.initiator().requestTimeout());
+        client.setLeasesIds(properties.initiator().leaseIds());
+        return client;
     }
 
     @Bean

@@ -100,11 +100,13 @@ public record InitiatorProperties(
      * @param timeout Default transaction timeout, between 100ms and 24h.
      * @param connectTimeout Timeout for connecting to a coordinator.
      * @param requestTimeout Time to wait for a coordinator's response before trying the next coordinator. At least 8s.
+     * @param leaseIds Whether a busy service begins transactions ahead of time, which saves one request for each.
      */
     public record Initiator(
             @DefaultValue("30s") Duration timeout,
             @DefaultValue("2s") Duration connectTimeout,
-            @DefaultValue("10s") Duration requestTimeout) {
+            @DefaultValue("10s") Duration requestTimeout,
+            @DefaultValue("true") boolean leaseIds) {
 
         /**
          * Validates the properties.

@@ -170,6 +170,22 @@ final class CoordinatorMutants {
         }
     }
 
+    /** Reports ABORTED for an ID of which the leader has no record yet, as if it had been leased without being begun. */
+    static final class UnusedIdIsAbsent extends Seams {
+        @Override
+        OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
+            return super.read(
+                    state, table == null ? null : new WithoutEntries(table.term(), table.issuedSequence()), id);
+        }
+
+        private record WithoutEntries(long term, long issuedSequence) implements OutcomeReader.BirthTable {
+            @Override
+            public boolean contains(TransactionId id) {
+                return false;
+            }
+        }
+    }
+
     static final class AbortOfAbsentIgnored extends Seams {
         @Override
         ApplyResult apply(GroupState state, LogRecord record, long entryTerm) {

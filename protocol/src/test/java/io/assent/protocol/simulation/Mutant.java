@@ -119,7 +119,11 @@ enum Mutant {
             3_070),
     M81("Q9", "the floor advances without a seal", PaxosMutants.SettlesWithoutSealing::new),
     M82("Q9", "the floor passes an outcome that is not LEARNED yet", PaxosMutants.SettlesBeforeItIsLearned::new),
-    M83("Q10", "a ballot runs at or below the floor", PaxosMutants.BallotBelowTheFloor::new);
+    M83("Q10", "a ballot runs at or below the floor", PaxosMutants.BallotBelowTheFloor::new),
+    M84(
+            "L10",
+            "an ID that is issued but not yet used is missing from the table",
+            CoordinatorMutants.UnusedIdIsAbsent::new);
 
     private final String rule;
     private final String drops;

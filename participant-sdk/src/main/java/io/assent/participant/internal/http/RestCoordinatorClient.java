@@ -23,6 +23,8 @@ import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.CommitBranch;
 import io.assent.protocol.api.CommitRequest;
 import io.assent.protocol.api.KeysView;
+import io.assent.protocol.api.LeaseRequest;
+import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
@@ -31,6 +33,7 @@ import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -65,6 +68,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private final CoordinatorHttp enlistHttp;
     private final BatchSender batches;
     private final NodeDiscovery discovery;
+    private final IdLeases leases = new IdLeases(new LeaseRequests(), System::nanoTime);
+    private volatile boolean leasesIds = true;
     private volatile boolean acceptsVotes = true;
 
     /**
@@ -104,8 +109,17 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return coordinators.known();
     }
 
+    /** Sets whether transaction IDs are leased under load. They are by default. */
+    public void setLeasesIds(boolean enabled) {
+        leasesIds = enabled;
+    }
+
     @Override
     public TransactionId begin(BeginRequest request, Deadline until) {
+        Optional<TransactionId> leased = leasesIds ? leases.take(request) : Optional.empty();
+        if (leased.isPresent()) {
+            return leased.get();
+        }
         TransactionView begun = callOrThrowUnavailable(
                 "begin a transaction",
                 Coordinators.ANY_GROUP,
@@ -413,6 +427,32 @@ public final class RestCoordinatorClient implements CoordinatorClient {
             } catch (NoResponseException | CoordinatorRefusedException e) {
                 LOG.debug("Failed to read the list of nodes from {}", responder, e);
             }
+        }
+    }
+
+    private final class LeaseRequests implements IdLeases.Requests {
+
+        @Override
+        public List<TransactionId> lease(LeaseRequest request, Deadline until) {
+            LeasedIds leased = post(Coordinators.ANY_GROUP, "/v1/leases", request, until);
+            return Objects.requireNonNull(leased.transactions()).stream()
+                    .map(id -> TransactionId.parse(String.valueOf(id)))
+                    .toList();
+        }
+
+        @Override
+        public void release(List<TransactionId> unused, Deadline until) {
+            LeasedIds ids = new LeasedIds(unused.stream()
+                    .<@Nullable String>map(TransactionId::toString)
+                    .toList());
+            post(unused.getFirst().group(), "/v1/leases/release", ids, until);
+        }
+
+        private LeasedIds post(int group, String path, Object body, Deadline until) {
+            return callWithRetry(
+                    group,
+                    Limits.until(until),
+                    node -> http.send(HttpMethod.POST, URI.create(node + path), body, LeasedIds.class));
         }
     }
 }
