@@ -70,7 +70,6 @@
         <feign.version>13.6</feign.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <helm-java.version>0.0.21</helm-java.version>
-        <jmh.version>1.37</jmh.version>
         <mybatis.version>3.5.19</mybatis.version>
         <mybatis-spring.version>4.0.0</mybatis-spring.version>
         <ratis.version>3.3.0</ratis.version>
@@ -260,16 +259,6 @@
                 <groupId>org.greenbytes.http</groupId>
                 <artifactId>structured-fields</artifactId>
                 <version>${structured-fields.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.openjdk.jmh</groupId>
-                <artifactId>jmh-core</artifactId>
-                <version>${jmh.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.openjdk.jmh</groupId>
-                <artifactId>jmh-generator-annprocess</artifactId>
-                <version>${jmh.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.hdrhistogram</groupId>

@@ -11,11 +11,11 @@
 
     <artifactId>assent-benchmarks</artifactId>
     <name>Assent benchmarks</name>
-    <description>Micro-benchmarks and the load generator.</description>
+    <description>The load generator behind benchmarks/run.</description>
 
     <properties>
         <!-- The main class of benchmarks.jar. -->
-        <start-class>org.openjdk.jmh.Main</start-class>
+        <start-class>io.assent.benchmarks.LoadGenerator</start-class>
         <!-- Assembling that jar is slow and no test needs it, so only benchmarks/run requests it. -->
         <benchmarks.skipJar>true</benchmarks.skipJar>
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
@@ -53,10 +53,6 @@
             <artifactId>httpclient5</artifactId>
         </dependency>
         <dependency>
-            <groupId>org.openjdk.jmh</groupId>
-            <artifactId>jmh-core</artifactId>
-        </dependency>
-        <dependency>
             <groupId>org.hdrhistogram</groupId>
             <artifactId>HdrHistogram</artifactId>
         </dependency>
@@ -65,18 +61,6 @@
     <build>
         <finalName>assent-benchmarks</finalName>
         <plugins>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-compiler-plugin</artifactId>
-                <configuration>
-                    <annotationProcessorPaths combine.children="append">
-                        <path>
-                            <groupId>org.openjdk.jmh</groupId>
-                            <artifactId>jmh-generator-annprocess</artifactId>
-                        </path>
-                    </annotationProcessorPaths>
-                </configuration>
-            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
@@ -99,7 +83,7 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-shade-plugin</artifactId>
                 <configuration>
-                    <!-- JMH forks JVMs with this jar as their class path, so it cannot contain nested jars. -->
+                    <!-- The no-op participants run with this jar as their class path, so it cannot contain nested jars. -->
                     <finalName>benchmarks</finalName>
                     <skip>${benchmarks.skipJar}</skip>
                     <createDependencyReducedPom>false</createDependencyReducedPom>

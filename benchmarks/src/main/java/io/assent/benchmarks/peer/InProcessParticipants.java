@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -29,7 +28,6 @@ public final class InProcessParticipants implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
     private final ExecutorService connections = Executors.newVirtualThreadPerTaskExecutor();
-    private final LongAdder messages = new LongAdder();
     private final Consumer<MessageForm> observer;
 
     /** Starts the server on an ephemeral loopback port. */
@@ -53,11 +51,6 @@ public final class InProcessParticipants implements AutoCloseable {
         return Stream.of("orders", "payments")
                 .map(id -> new Participant(id, base().resolve(id)))
                 .toList();
-    }
-
-    /** Returns the number of messages received, counting each message of a batch. */
-    public long messages() {
-        return messages.sum();
     }
 
     private void accept() {
@@ -89,11 +82,9 @@ public final class InProcessParticipants implements AutoCloseable {
     private byte[] respondTo(HttpRequest request) {
         if (request.method().equals("POST")) {
             NoOpReplies.BatchResponse batchResponse = NoOpReplies.to(request.body());
-            messages.add(batchResponse.messages().size());
             batchResponse.messages().forEach(observer);
             return response("application/json", batchResponse.body());
         }
-        messages.increment();
         // REST-AT sends the target status and expects the same status in the response.
         return response("application/txstatus", request.body());
     }

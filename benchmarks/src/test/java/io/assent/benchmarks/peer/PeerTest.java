@@ -32,7 +32,6 @@ class PeerTest {
 
             assertThat(prepared.status()).isEqualTo(200);
             assertThat(prepared.body()).isEqualTo("txstatus=TransactionPrepared");
-            assertThat(participants.messages()).isEqualTo(3);
         }
     }
 
