@@ -7,6 +7,7 @@ import io.assent.benchmarks.bank.Engine;
 import io.assent.benchmarks.stage.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class CommandLineTest {
@@ -29,6 +30,15 @@ class CommandLineTest {
         assertThat(line.stages().values()).extracting(Settings::nodes).containsExactly(3, 1, 3);
         assertThat(line.stages().values()).extracting(Settings::rounds).containsExactly(3, 3, 5);
         assertThat(line.stages().get(Stage.SCALING).jvm()).contains("-XX:TieredStopAtLevel=1");
+    }
+
+    @Test
+    void the_performance_page_has_markers_for_each_stage() {
+        assertThat(Path.of("../docs/internals/performance.md"))
+                .content()
+                .contains(Stream.of(Stage.values())
+                        .map(stage -> "<!-- " + stage.word() + ": begin -->")
+                        .toList());
     }
 
     @Test

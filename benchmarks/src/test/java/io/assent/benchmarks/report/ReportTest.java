@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,6 +98,15 @@ class ReportTest {
                 .hasMessageContaining("<!-- failover: begin -->");
         assertThatThrownBy(() -> new Page(directory.resolve("missing.md")).requireMarkers("peers"))
                 .hasMessageContaining("Cannot read");
+    }
+
+    @Test
+    void the_performance_page_has_a_row_for_each_target() {
+        assertThat(Path.of("../docs/internals/performance.md"))
+                .content()
+                .contains(Stream.of(Target.values())
+                        .map(target -> "| " + target.title() + " | " + target.limit() + " |")
+                        .toList());
     }
 
     @Test
