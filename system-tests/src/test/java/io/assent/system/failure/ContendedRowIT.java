@@ -1,24 +1,25 @@
 package io.assent.system.failure;
 
-import org.junit.jupiter.api.AutoClose;
-import io.assent.system.BankRequests;
-import org.junit.jupiter.api.io.CleanupMode;
-import java.sql.Connection;
-import io.assent.protocol.FullTierTest;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.assent.demo.cluster.LocalCluster;
-import java.nio.file.Path;
+import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.Polling;
-import java.sql.PreparedStatement;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import org.springframework.web.client.RestClientException;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
+import io.assent.system.BankRequests;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
-import io.assent.demo.cluster.TransferLoad;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.web.client.RestClientException;
 
 /** Calls that time out while they wait for a row must not keep that row locked afterwards (rule P12). */
 @FullTierTest
