@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.springframework.util.ConcurrentLruCache;
 
 /**
  * SQL that has been tokenized once for all checks.
@@ -38,8 +39,25 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
 
     private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
 
-    /** Tokenizes the SQL. */
+    /** The length of the longest text that is cached. */
+    static final int MAX_CACHED_LENGTH = 4096;
+
+    private static final int CACHE_SIZE = 256;
+
+    /** An application repeats the same few statements in every transaction. */
+    private static final ConcurrentLruCache<String, SqlText> RECENT =
+            new ConcurrentLruCache<>(CACHE_SIZE, SqlText::tokenize);
+
+    SqlText {
+        statements = statements.stream().map(List::copyOf).toList();
+    }
+
+    /** Tokenizes the SQL, unless that has been done recently. */
     static SqlText of(String sql) {
+        return sql.length() > MAX_CACHED_LENGTH ? tokenize(sql) : RECENT.get(sql);
+    }
+
+    private static SqlText tokenize(String sql) {
         Reader reader = new Reader(STANDARD, sql);
         SqlEffect effect = reader.read();
         if (effect != CHANGES && sql.contains("\\'")) {

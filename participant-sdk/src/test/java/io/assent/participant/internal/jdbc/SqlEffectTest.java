@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -76,5 +77,15 @@ class SqlEffectTest {
             })
     void changing(String sql) {
         assertThat(SqlEffect.of(sql)).isEqualTo(SqlEffect.CHANGES);
+    }
+
+    @Test
+    void onlyShortStatementsAreCached() {
+        String longest = "SELECT 1" + " ".repeat(SqlText.MAX_CACHED_LENGTH - "SELECT 1".length());
+        assertThat(SqlText.of(longest)).isSameAs(SqlText.of(longest));
+
+        String tooLong = longest + "; DELETE FROM account";
+        assertThat(SqlText.of(tooLong)).isNotSameAs(SqlText.of(tooLong));
+        assertThat(SqlEffect.of(tooLong)).isEqualTo(SqlEffect.CHANGES);
     }
 }
