@@ -91,10 +91,15 @@ final class DatabaseLedger implements Ledger {
      */
     static boolean isBelowHorizon(Connection connection, DatabaseTraits traits, TransactionId transaction)
             throws SQLException {
-        String key = HORIZON + transaction.incarnationText();
-        String query =
-                "SELECT meta_value FROM " + traits.tablePrefix() + "assent_meta WHERE meta_key = ? AND meta_value >= ?";
-        return Sql.text(connection, query, key, transaction.toString()).isPresent();
+        Sql.Bound query = horizonQuery(traits, transaction);
+        return Sql.text(connection, query.text(), query.valueArray()).isPresent();
+    }
+
+    /** Returns the query that finds a row if the transaction is at or below a stored horizon. */
+    static Sql.Bound horizonQuery(DatabaseTraits traits, TransactionId transaction) {
+        return new Sql.Bound(
+                "SELECT meta_value FROM " + traits.tablePrefix() + "assent_meta WHERE meta_key = ? AND meta_value >= ?",
+                List.of(HORIZON + transaction.incarnationText(), transaction.toString()));
     }
 
     @Override

@@ -80,8 +80,7 @@ final class FactStore {
      */
     Optional<Obstacle> insertInBranch(Connection branch, TransactionId transaction) {
         try {
-            insert(branch, transaction, "C", LOCK_TIMEOUT);
-            return isBelowHorizonOnceInserted(branch, transaction) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
+            return insertAndCheckHorizon(branch, transaction) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
         } catch (SQLException e) {
             if (dialect.isLockTimeout(e)) {
                 return Optional.of(Obstacle.KEY_HELD);
@@ -95,13 +94,26 @@ final class FactStore {
     }
 
     /**
-     * Checks the horizon after the insert. If the key was free only because another instance deleted the row, the
-     * horizon that it stored beforehand is now visible. Uses another connection if this one may read an older snapshot.
+     * Inserts the row F2, and returns whether the transaction is at or below the horizon afterwards. If the key was free
+     * only because another instance deleted the row, the horizon that it stored beforehand is visible by then. Uses
+     * another connection for the check if this one may read an older snapshot.
      */
-    private boolean isBelowHorizonOnceInserted(Connection connection, TransactionId transaction) throws SQLException {
-        return dialect.seesLatest(connection.getTransactionIsolation())
-                ? DatabaseLedger.isBelowHorizon(connection, traits, transaction)
+    private boolean insertAndCheckHorizon(Connection branch, TransactionId transaction) throws SQLException {
+        if (dialect instanceof PipelinedInsert pipeline && seesLatest(branch)) {
+            return pipeline.insertAndFind(
+                    branch,
+                    LOCK_TIMEOUT,
+                    insertStatement(transaction, "C"),
+                    DatabaseLedger.horizonQuery(traits, transaction));
+        }
+        insert(branch, transaction, "C", LOCK_TIMEOUT);
+        return seesLatest(branch)
+                ? DatabaseLedger.isBelowHorizon(branch, traits, transaction)
                 : isForgotten(transaction);
+    }
+
+    private boolean seesLatest(Connection branch) throws SQLException {
+        return dialect.seesLatest(branch.getTransactionIsolation());
     }
 
     private Obstacle obstacleOf(TransactionId transaction) {
@@ -310,13 +322,14 @@ final class FactStore {
 
     private void insert(Connection connection, TransactionId transaction, String fact, Duration lockTimeout)
             throws SQLException {
-        dialect.insert(
-                connection,
-                lockTimeout,
+        Sql.Bound insert = insertStatement(transaction, fact);
+        dialect.insert(connection, lockTimeout, insert.text(), insert.valueArray());
+    }
+
+    private Sql.Bound insertStatement(TransactionId transaction, String fact) {
+        return new Sql.Bound(
                 "INSERT INTO " + branchTable + " (transaction_id, participant, fact) VALUES (?, ?, ?)",
-                transaction.toString(),
-                participant,
-                fact);
+                List.of(transaction.toString(), participant, fact));
     }
 
     /** Returns the row of the branch as this connection sees it. */

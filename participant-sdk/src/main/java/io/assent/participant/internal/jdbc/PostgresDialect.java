@@ -7,13 +7,16 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
-final class PostgresDialect implements Dialect, BuiltInDialect {
+final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert {
 
     private static final int MIN_VERSION = 13;
 
     private static final String DUPLICATE_KEY = "23505";
+    private static final String RESTORE_LOCK_TIMEOUT =
+            "set_config('lock_timeout', current_setting('assent.lock_timeout'), true)";
 
     /** The SQL states for a lock timeout, a deadlock, and the equivalent conflict at higher isolation levels. */
     private static final Set<String> LOCK_TIMEOUTS = Set.of("55P03", "40P01", "40001");
@@ -66,14 +69,27 @@ final class PostgresDialect implements Dialect, BuiltInDialect {
      */
     @Override
     public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
-        Sql.execute(
-                connection,
-                (asynchronousCommit ? "SET LOCAL synchronous_commit TO on; " : "")
-                        + "SELECT set_config('assent.lock_timeout', current_setting('lock_timeout'), true),"
-                        + " set_config('lock_timeout', '" + timeout.toMillis() + "', true); "
-                        + insert
-                        + "; SELECT set_config('lock_timeout', current_setting('assent.lock_timeout'), true)",
-                values);
+        Sql.execute(connection, withLockTimeout(timeout, insert) + "; SELECT " + RESTORE_LOCK_TIMEOUT, values);
+    }
+
+    /** The query cannot be part of the INSERT, whose snapshot is taken before it waits for the key. */
+    @Override
+    public boolean insertAndFind(Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query)
+            throws SQLException {
+        String statements = withLockTimeout(timeout, insert.text()) + "; SELECT EXISTS (" + query.text() + ")::text, "
+                + RESTORE_LOCK_TIMEOUT;
+        String[] values =
+                Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
+        String found = Sql.lastText(connection, statements, values)
+                .orElseThrow(() -> new SQLException("The driver returned no result for: " + statements));
+        return Boolean.parseBoolean(found);
+    }
+
+    private String withLockTimeout(Duration timeout, String insert) {
+        return (asynchronousCommit ? "SET LOCAL synchronous_commit TO on; " : "")
+                + "SELECT set_config('assent.lock_timeout', current_setting('lock_timeout'), true),"
+                + " set_config('lock_timeout', '" + timeout.toMillis() + "', true); "
+                + insert;
     }
 
     @Override

@@ -19,6 +19,14 @@ final class Sql {
 
     private Sql() {}
 
+    /** A statement and the values of its parameters. */
+    record Bound(String text, List<String> values) {
+
+        String[] valueArray() {
+            return values.toArray(String[]::new);
+        }
+    }
+
     /** Returns the first column of at most {@code rows} rows, or of all rows if {@code rows} is 0. */
     static List<String> column(Connection connection, int rows, String query, String... values) throws SQLException {
         return rows(connection, rows, row -> row.getString(1), query, values);
@@ -69,6 +77,26 @@ final class Sql {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             bind(statement, values).execute();
             return statement.getUpdateCount();
+        }
+    }
+
+    /**
+     * Executes several statements that are separated by semicolons.
+     *
+     * @return the first column of the first row of the last query, or empty if there is no row
+     */
+    static Optional<String> lastText(Connection connection, String statements, String... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(statements)) {
+            Optional<String> last = Optional.empty();
+            for (boolean isQuery = bind(statement, values).execute();
+                    isQuery || statement.getUpdateCount() != -1;
+                    isQuery = statement.getMoreResults()) {
+                if (isQuery) {
+                    ResultSet rows = statement.getResultSet();
+                    last = rows.next() ? Optional.ofNullable(rows.getString(1)) : Optional.empty();
+                }
+            }
+            return last;
         }
     }
 

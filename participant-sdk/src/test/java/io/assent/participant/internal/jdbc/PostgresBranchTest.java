@@ -2,17 +2,21 @@ package io.assent.participant.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.participant.BranchEvent.Obstacle;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.Facts;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 @SystemTest
@@ -51,6 +55,51 @@ class PostgresBranchTest extends BranchContract {
         assertThat(branch.prepare()).isNotEqualTo(PrepareResult.PREPARED);
         assertThat(branch.objection().orElse("")).contains("temporary");
         assertThat(branch.readFacts().facts()).isEqualTo(Facts.NONE);
+    }
+
+    @Test
+    void branchCostsFiveRoundTrips() throws SQLException {
+        try (Engine counted = new Engine(url() + "?socketFactory=" + CountingSockets.class.getName())) {
+            // The pool adds round trips for a connection that is new or has been idle.
+            int fewest = Integer.MAX_VALUE;
+            for (int i = 0; i < 10; i++) {
+                int before = CountingSockets.roundTrips();
+                ResourceBranch branch = counted.database().branch(transaction());
+                assertThat(branch.begin(writing())).isEmpty();
+                assertThat(branch.prepare()).isEqualTo(PrepareResult.PREPARED);
+                assertThat(branch.commitPrepared()).isTrue();
+                fewest = Math.min(fewest, CountingSockets.roundTrips() - before);
+            }
+            assertThat(fewest)
+                    .as("begin, row and horizon, integrity check, prepare, commit")
+                    .isEqualTo(5);
+        }
+    }
+
+    @Test
+    void horizonThatIsStoredWhileTheRowIsBeingInsertedIsSeen_P7() throws SQLException {
+        String url = server().newDatabase();
+        try (Engine own = new Engine(url);
+                Connection gate = DatabaseServer.connect(url)) {
+            execute(gate, """
+                    CREATE FUNCTION wait_at_gate() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
+                        AS $$ BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NEW; END $$;
+                    CREATE TRIGGER gate BEFORE INSERT ON assent_branch FOR EACH ROW EXECUTE FUNCTION wait_at_gate();
+                    SELECT pg_advisory_lock(1)""");
+            DatabaseLedger ledger = new DatabaseLedger(
+                    Engine.PARTICIPANT, own.dataSource(), own.dialect(), DatabaseTraits.standard(""));
+            ledger.open();
+            ResourceBranch branch = own.database().branch(transaction());
+            var begun = CompletableFuture.supplyAsync(() -> branch.begin(writing()));
+            await().until(() -> text(gate, "SELECT COUNT(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                    .equals("1"));
+
+            assertThat(ledger.advance(TransactionId.upperBound(birth(Integer.MAX_VALUE))))
+                    .isTrue();
+            execute(gate, "SELECT pg_advisory_unlock(1)");
+
+            assertThat(begun.join()).contains(Obstacle.FORGOTTEN);
+        }
     }
 
     @Test
