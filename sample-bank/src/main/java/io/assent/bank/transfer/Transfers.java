@@ -3,10 +3,10 @@ package io.assent.bank.transfer;
 import io.assent.participant.TransactionAlreadyCommittedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.initiator.LastCall;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.api.Headers;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.util.Comparator;
@@ -107,7 +107,7 @@ class Transfers {
                 .headers(headers -> {
                     headers.set(CALL_ID, UUID.randomUUID().toString());
                     if (prepareNow) {
-                        headers.set(Headers.PREPARE, "now");
+                        LastCall.mark(headers);
                     }
                 })
                 .body(Map.of("amount", step.amount()))

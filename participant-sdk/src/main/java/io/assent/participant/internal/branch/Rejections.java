@@ -17,8 +17,9 @@ final class Rejections {
                 new BranchRefusedException(
                         ProblemType.BRANCH_PREPARED,
                         transaction,
-                        "The branch has already voted and accepts no more work. Make the call before the"
-                                + " branch is prepared, or begin a new transaction.");
+                        "The branch has already voted and accepts no more work. Send Assent-Prepare"
+                                + " (LastCall.mark) only with the last call to this participant, and make all calls"
+                                + " before the commit.");
             case TRANSACTION_OVER ->
                 transactionOver(transaction, "The branch has already ended, or the transaction has timed out");
             case BRANCH_ELSEWHERE ->
@@ -30,7 +31,9 @@ final class Rejections {
                 new BranchRefusedException(
                         ProblemType.BRANCH_LOST,
                         transaction,
-                        "The changes of the earlier calls have been lost. Abort the transaction and begin a new one.");
+                        "The changes of the earlier calls have been lost. Abort the transaction and begin a new one."
+                                + " A branch that only reads also ends with a call that has Assent-Prepare"
+                                + " (LastCall.mark), so send that only with the last call.");
             case UNAVAILABLE ->
                 new BranchRefusedException(
                         ProblemType.NOT_READY,

@@ -257,6 +257,35 @@ class BranchCallTest {
     }
 
     @Test
+    void aCallAfterTheLastOneIsRejectedAndLeavesTheEarlierWorkIntact() {
+        Member member = bank.call(transaction, insertInBranch(), "Assent-Prepare", "now")
+                .member();
+        Callable<Object> more = () -> bank.work().branch(() -> bank.accounts().insert(account + "-late"));
+
+        Bank.Answer late = bank.call(transaction, more, Bank.known(member));
+        assertProblem(late, ProblemType.BRANCH_PREPARED);
+        assertThat(late.body()).contains("LastCall.mark");
+        // A caller that has not seen the first response, such as another service.
+        assertProblem(bank.call(transaction, more), ProblemType.BRANCH_PREPARED);
+
+        assertThat(send(commit(transaction, member)).type()).isEqualTo("ACK");
+        assertThat(bank.committed(account)).isTrue();
+        assertThat(bank.committed(account + "-late")).isFalse();
+    }
+
+    @Test
+    void aCallAfterALastOneThatOnlyReadIsRejected() {
+        Member member = bank.call(transaction, () -> bank.work().readOnlyBranch(() -> 0), "Assent-Prepare", "now")
+                .member();
+        assertThat(member.vote()).isEqualTo(Vote.READ_ONLY);
+
+        Bank.Answer late = bank.call(transaction, insertInBranch(), Bank.known(member));
+        assertProblem(late, ProblemType.BRANCH_LOST);
+        assertThat(late.body()).contains("LastCall.mark");
+        assertThat(bank.committed(account)).isFalse();
+    }
+
+    @Test
     void strangersCannotHaveABranchPreparedByTheirHeaders() {
         try (FakeCoordinator stranger = new FakeCoordinator(12)) {
             TransactionId foreign = stranger.transaction();

@@ -11,6 +11,7 @@ import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContextAccessor;
+import io.assent.participant.initiator.LastCall;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Protocol;
 import io.micrometer.context.ContextSnapshotFactory;
@@ -108,11 +109,7 @@ class PropagationTest extends InitiatorFixture {
     }
 
     private String lastCall() {
-        return http.post()
-                .uri(bankA.url())
-                .header("Assent-Prepare", "now")
-                .retrieve()
-                .body(String.class);
+        return http.post().uri(bankA.url()).headers(LastCall::mark).retrieve().body(String.class);
     }
 
     @Test
