@@ -72,7 +72,7 @@ class ChangedClusterIT {
 
     @Test
     void aNewClusterSpreadsItsReplicasOverZonesWithoutARequest() {
-        Map<String, String> zones = Map.of("n1", "a", "n2", "a", "n3", "b", "n4", "c");
+        Map<String, String> zones = Map.of("n1", "a", "n2", "b", "n3", "c", "n4", "c");
         zones.forEach((id, zone) -> {
             List<String> arguments = new ArrayList<>(nodes.listing("n1", "n2", "n3", "n4"));
             arguments.addAll(List.of("--assent.node.zone=" + zone, "--assent.cluster.groups=3"));
