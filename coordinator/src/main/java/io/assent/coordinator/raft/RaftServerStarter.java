@@ -193,6 +193,9 @@ final class RaftServerStarter {
         }
         files.checkVote(0); // Ratis parses this file before the other checks can run.
         log.useFiles(files);
+        // Set for each group, because a single node may have grown into a cluster since it started.
+        RatisSettings.configureFirstElection(
+                server.getProperties(), properties.election(), topology.peers().size() == 1);
         RaftGroup group = RaftGroup.valueOf(log.id(), replaces ? List.of() : initialMembers(log.group()));
         var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
         Optional<Throwable> failure =

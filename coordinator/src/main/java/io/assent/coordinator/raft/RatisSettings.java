@@ -34,6 +34,9 @@ final class RatisSettings {
      */
     private static final String RECONNECT_PAUSES = "1ms,10, 500ms," + Integer.MAX_VALUE;
 
+    /** The election timeout of a single node at startup. It has no leader to wait for and no rival. */
+    private static final Duration SINGLE_NODE_TIMEOUT = Duration.ofMillis(10);
+
     private RatisSettings() {}
 
     static RaftProperties of(LogProperties properties, Topology.Peer localPeer) {
@@ -67,6 +70,14 @@ final class RatisSettings {
         RaftServerConfigKeys.Rpc.setTimeoutMax(settings, toTimeDuration(election.timeoutMax()));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
                 settings, toTimeDuration(election.stepDownWait()));
+    }
+
+    /** Sets the timeout of a replica's first election. Ratis reads it when the replica opens. */
+    static void configureFirstElection(RaftProperties settings, LogProperties.Election election, boolean singleNode) {
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+                settings, toTimeDuration(singleNode ? SINGLE_NODE_TIMEOUT : election.timeoutMin()));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+                settings, toTimeDuration(singleNode ? SINGLE_NODE_TIMEOUT : election.timeoutMax()));
     }
 
     /**
