@@ -14,11 +14,10 @@ COPY --from=layers /layers/dependencies/ /assent/
 COPY --from=layers /layers/snapshot-dependencies/ /assent/
 COPY --from=layers /layers/application/ /assent/
 COPY deploy/jvm.options /assent/options
-# A training run creates an ahead-of-time class cache, which halves the startup time. The sample bank gets no cache,
-# because it cannot start without a coordinator.
-RUN java @/assent/options -XX:AOTCacheOutput=/assent/assent.aot -Dspring.context.exit=onRefresh -jar /assent/assent.jar \
-        --server.port=0 --assent.node.data-dir=/tmp/training || true; \
-    if [ -f /assent/assent.aot ]; then echo -XX:AOTCache=/assent/assent.aot; fi >> /assent/options; rm -rf /tmp/*
+# A training run creates an ahead-of-time class cache, which halves the startup time. The sample bank has no
+# training run and gets no cache.
+RUN if java @/assent/options -XX:AOTCacheOutput=/assent/assent.aot -cp /assent/assent.jar io.assent.coordinator.TrainingRun; \
+    then echo -XX:AOTCache=/assent/assent.aot >> /assent/options; else rm -f /assent/assent.aot*; fi; rm -rf /tmp/*
 USER 10001:10001
 WORKDIR /data
 VOLUME /data

@@ -8,6 +8,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.context.event.ApplicationPreparedEvent;
 import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 
 /** Starts one coordinator node. */
 @SpringBootApplication
@@ -25,10 +26,14 @@ public class CoordinatorApplication {
             System.out.writeBytes(output.getBytes(StandardCharsets.UTF_8));
             return;
         }
+        start(args);
+    }
+
+    static ConfigurableApplicationContext start(String... args) {
         AddressCache.shorten();
         SpringApplication application = new SpringApplication(CoordinatorApplication.class);
         application.addListeners(new StartupNotice());
-        application.run(args);
+        return application.run(args);
     }
 
     /** Explains the silence while the node creates its components and opens its data, as soon as logging works. */

@@ -5,12 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.ProblemType;
+import java.net.URI;
+import java.net.http.HttpClient;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import tools.jackson.databind.JsonNode;
 
 /** The responses of a real coordinator to commit, abort and resolution requests. */
 class DecisionContractIT extends SingleNodeFixture {
@@ -243,6 +246,20 @@ class DecisionContractIT extends SingleNodeFixture {
         assertThat(resolved.text("/state")).isEqualTo("COMMITTED");
         assertThat(resolved.body().at("/heuristics/0/resolved").asBoolean()).isTrue();
         api.post(path(id, "resolution"), told.replace("rogue", "a")).expect(ProblemType.NOTHING_TO_RESOLVE);
+    }
+
+    @Test
+    void theTrainingRunCommitsTransactionsOfEveryProtocol() throws Exception {
+        try (TrainingParticipant trainee = new TrainingParticipant();
+                HttpClient client = HttpClient.newHttpClient()) {
+            new TrainingRun(client, URI.create(api.url()), trainee.endpoint()).run();
+
+            JsonNode committed = api.get("/v1/transactions?participant=training-1&state=COMMITTED")
+                    .expect(200)
+                    .body();
+            assertThat(committed.findValuesAsString("protocol"))
+                    .contains("TWO_PHASE", "THREE_PHASE", "PAXOS_COMMIT");
+        }
     }
 
     private boolean needsSomebody(String id) {
