@@ -2,6 +2,23 @@
 spring:
   application:
     name: assent-coordinator
+  autoconfigure:
+    # The coordinator does not use these, and each one adds to the startup time.
+    exclude:
+      - io.github.resilience4j.springboot.bulkhead.autoconfigure.ThreadPoolBulkheadMetricsAutoConfiguration
+      - io.github.resilience4j.springboot.circuitbreaker.autoconfigure.CircuitBreakerStreamEventsAutoConfiguration
+      - io.github.resilience4j.springboot.micrometer.autoconfigure.TimerAutoConfiguration
+      - io.github.resilience4j.springboot.ratelimiter.autoconfigure.RateLimiterAutoConfiguration
+      - io.github.resilience4j.springboot.ratelimiter.autoconfigure.RateLimiterMetricsAutoConfiguration
+      - io.github.resilience4j.springboot.ratelimiter.autoconfigure.RateLimitersHealthIndicatorAutoConfiguration
+      - io.github.resilience4j.springboot.retry.autoconfigure.RetryAutoConfiguration
+      - io.github.resilience4j.springboot.retry.autoconfigure.RetryMetricsAutoConfiguration
+      - io.github.resilience4j.springboot.timelimiter.autoconfigure.TimeLimiterAutoConfiguration
+      - io.github.resilience4j.springboot.timelimiter.autoconfigure.TimeLimiterMetricsAutoConfiguration
+      - org.springframework.boot.actuate.autoconfigure.endpoint.jackson.Jackson2EndpointAutoConfiguration
+      - org.springframework.boot.autoconfigure.aop.AopAutoConfiguration
+      - org.springframework.boot.servlet.autoconfigure.MultipartAutoConfiguration
+      - org.springframework.boot.validation.autoconfigure.ValidationAutoConfiguration
   main:
     banner-mode: "off"
   threads:
