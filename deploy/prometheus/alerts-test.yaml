@@ -68,6 +68,22 @@ tests:
           - {value: 1, labels: '{alertname="AssentLogLags"}'}
           - {value: 1, labels: '{alertname="AssentDiskFills"}'}
 
+  # Of the 503 responses, neither the single nor the batched ones reach the threshold alone.
+  - name: rejections inside batches
+    interval: 1m
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x20'}
+      - {series: 'http_server_requests_seconds_count{job="assent", instance="n1", status="200", uri="/v1/batch"}', values: '0+600x20'}
+      - {series: 'http_server_requests_seconds_count{job="assent", instance="n1", status="503", uri="/v1/transactions"}', values: '0+4x20'}
+      - {series: 'assent_batch_rejections_total{job="assent", instance="n1", status="429"}', values: '0+600x20'}
+      - {series: 'assent_batch_rejections_total{job="assent", instance="n1", status="503"}', values: '0+4x20'}
+    promql_expr_test:
+      - expr: count by (alertname, status) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentRefusesRequests", status="429"}'}
+          - {value: 1, labels: '{alertname="AssentRefusesRequests", status="503"}'}
+
   # n1 loses 1.2 GB per hour and has 7.8 GB above its reserve at the start. n2 loses a tenth of that. n3 has a small, empty volume.
   - name: disks that fill
     interval: 1m

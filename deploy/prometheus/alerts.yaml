@@ -67,8 +67,13 @@ groups:
           summary: "Requests to the participant at {{ $labels.name }} are failing, and its circuit breaker is open."
           runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
+      # A batch has status 200 even if the requests in it are rejected.
       - alert: AssentRefusesRequests
-        expr: sum by (job, status) (rate(http_server_requests_seconds_count{job="assent", status=~"429|503", uri!~"/actuator.*"}[5m])) > 0.1
+        expr: |
+          sum by (job, status) (
+            rate(http_server_requests_seconds_count{job="assent", status=~"429|503", uri!~"/actuator.*"}[5m])
+            or rate(assent_batch_rejections_total{job="assent"}[5m])
+          ) > 0.1
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -7,12 +7,19 @@ import io.assent.coordinator.security.AccessRules;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.ProblemType;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.http.server.PathContainer;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -41,10 +48,20 @@ final class BatchController {
     private final DecisionController decisions;
     private final LeaderRouting routing;
 
-    BatchController(BeginController begins, DecisionController decisions, LeaderRouting routing) {
+    /** Counts rejected items by status. The HTTP metrics see only the status of the batch, which is 200. */
+    private final Map<Integer, Counter> rejections;
+
+    BatchController(BeginController begins, DecisionController decisions, LeaderRouting routing, MeterRegistry meters) {
         this.begins = begins;
         this.decisions = decisions;
         this.routing = routing;
+        this.rejections = Stream.of(HttpStatus.TOO_MANY_REQUESTS.value(), HttpStatus.SERVICE_UNAVAILABLE.value())
+                .collect(Collectors.toUnmodifiableMap(
+                        status -> status,
+                        status -> Counter.builder("assent.batch.rejections")
+                                .description("Requests in a batch that were rejected with status 429 or 503")
+                                .tag("status", status.toString())
+                                .register(meters)));
     }
 
     @PostMapping("/v1/batch")
@@ -55,11 +72,18 @@ final class BatchController {
             throws IOException {
         List<BatchRequest.Item> items = check(body);
         Caller caller = Caller.of(request);
-        BatchResponse batchResponse = new BatchResponse(routing, IncomingRequest.of(request));
+        BatchResponse batchResponse = new BatchResponse(routing, IncomingRequest.of(request), this::countIfRejected);
         items.forEach(item -> batchResponse.add(item, () -> call(item, caller)));
         response.setContentType(MediaType.APPLICATION_NDJSON_VALUE);
         response.setHeader(DO_NOT_BUFFER, "no");
         batchResponse.writeTo(response.getOutputStream());
+    }
+
+    private void countIfRejected(HttpStatusCode status) {
+        Counter counter = rejections.get(status.value());
+        if (counter != null) {
+            counter.increment();
+        }
     }
 
     private static List<BatchRequest.Item> check(@Nullable BatchRequest body) {

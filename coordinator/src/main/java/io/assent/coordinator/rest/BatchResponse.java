@@ -21,8 +21,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 
@@ -41,6 +43,7 @@ final class BatchResponse {
 
     private final LeaderRouting routing;
     private final IncomingRequest batchRequest;
+    private final Consumer<HttpStatusCode> statusListener;
     private final Queue<byte[]> lines = new ArrayDeque<>();
     private final List<PendingCall> pendingCalls = new ArrayList<>();
 
@@ -56,9 +59,10 @@ final class BatchResponse {
     /** A pending result from a local leader, with its deadline in terms of {@link System#nanoTime}. */
     private record PendingCall(CompletableFuture<LeaderAnswer> result, long deadline) {}
 
-    BatchResponse(LeaderRouting routing, IncomingRequest batchRequest) {
+    BatchResponse(LeaderRouting routing, IncomingRequest batchRequest, Consumer<HttpStatusCode> statusListener) {
         this.routing = routing;
         this.batchRequest = batchRequest;
+        this.statusListener = statusListener;
     }
 
     /**
@@ -114,6 +118,7 @@ final class BatchResponse {
 
     private void respond(Part part, ResponseEntity<?> response) {
         byte[] line = RestJson.STRICT.writeValueAsBytes(line(part.index(), response));
+        statusListener.accept(response.getStatusCode());
         steps.add(() -> lines.add(line));
     }
 
