@@ -72,7 +72,8 @@ public final class TrainingRun {
             send(post(TRANSACTIONS + "/" + id + "/commit", commit));
             send(request(TRANSACTIONS + "/" + id));
             send(post(
-                    "/v1/outcomes/lookup", "{\"branches\": [{\"transaction\": \"" + id + "\", \"branch\": \"training-1\"}]}"));
+                    "/v1/outcomes/lookup",
+                    "{\"branches\": [{\"transaction\": \"" + id + "\", \"branch\": \"training-1\"}]}"));
 
             String keyed = idOf(send(post(TRANSACTIONS, begin)
                     .header(Headers.IDEMPOTENCY_KEY, UUID.randomUUID().toString())));

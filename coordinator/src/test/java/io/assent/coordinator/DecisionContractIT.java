@@ -257,8 +257,7 @@ class DecisionContractIT extends SingleNodeFixture {
             JsonNode committed = api.get("/v1/transactions?participant=training-1&state=COMMITTED")
                     .expect(200)
                     .body();
-            assertThat(committed.findValuesAsString("protocol"))
-                    .contains("TWO_PHASE", "THREE_PHASE", "PAXOS_COMMIT");
+            assertThat(committed.findValuesAsString("protocol")).contains("TWO_PHASE", "THREE_PHASE", "PAXOS_COMMIT");
         }
     }
 

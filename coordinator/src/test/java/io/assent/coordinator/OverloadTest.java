@@ -8,10 +8,17 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.tomcat.TomcatWebServer;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
@@ -20,13 +27,18 @@ import org.springframework.context.ApplicationContext;
 @ApiTest
 class OverloadTest {
 
+    private static final int PERMITS =
+            (int) Math.max(1_024, Runtime.getRuntime().maxMemory() / (512 * 1024));
+
     private final FakeGroup group;
     private final Api api;
     private final Executor server;
+    private final MeterRegistry meters;
 
     OverloadTest(FakeGroup group, Api api, ApplicationContext context) {
         this.group = group;
         this.api = api;
+        this.meters = context.getBean(MeterRegistry.class);
         TomcatWebServer tomcat = (TomcatWebServer) ((WebServerApplicationContext) context).getWebServer();
         server = tomcat.getTomcat().getConnector().getProtocolHandler().getExecutor();
     }
@@ -37,9 +49,8 @@ class OverloadTest {
         group.answers(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
         CompletableFuture<Boolean> relief = new CompletableFuture<>();
-        long places = Runtime.getRuntime().maxMemory() / (512 * 1024);
         try {
-            for (int i = 0; i < places * 7 / 8; i++) {
+            for (int i = 0; i < PERMITS * 7 / 8; i++) {
                 server.execute(relief::join);
             }
 
@@ -54,7 +65,88 @@ class OverloadTest {
         } finally {
             relief.complete(true);
         }
+        awaitRecovery();
+    }
+
+    @Test
+    void rejectsABeginWithoutReadingItAndRecordsItAsSpringWould() {
+        group.answers(LeaderAnswer.Plain.OVERLOADED);
+        long before = rejectedBegins();
+        api.post("/v1/transactions", "{}").expect(ProblemType.OVERLOADED);
+        await().until(() -> rejectedBegins() == before + 1);
+
+        CompletableFuture<Boolean> relief = new CompletableFuture<>();
+        try {
+            for (int i = 0; i < PERMITS * 7 / 8; i++) {
+                server.execute(relief::join);
+            }
+            api.post("/v1/transactions", "not JSON").expect(ProblemType.OVERLOADED);
+            api.post("/v1/leases", "not JSON").expect(ProblemType.OVERLOADED);
+        } finally {
+            relief.complete(true);
+        }
+
+        assertThat(rejectedBegins()).isEqualTo(before + 2);
+        assertThat(rejectedBeginTimers()).hasSize(1);
+        awaitRecovery();
+    }
+
+    @Test
+    void answersProbesWhenAllPermitsAreTaken() {
+        TransactionId id = group.issue();
+        CompletableFuture<Boolean> relief = new CompletableFuture<>();
+        AtomicInteger running = new AtomicInteger();
+        try {
+            for (int i = 0; i < PERMITS; i++) {
+                server.execute(() -> {
+                    running.incrementAndGet();
+                    relief.join();
+                });
+            }
+            await().until(() -> running.get() == PERMITS);
+
+            var commit = CompletableFuture.supplyAsync(
+                    () -> api.post("/v1/transactions/" + id + "/commit", "{}"), Thread::startVirtualThread);
+            api.get("/actuator/health/liveness").expect(200);
+
+            assertThat(commit.join().expect(ProblemType.OVERLOADED).text("/detail"))
+                    .contains("The request had no effect");
+            assertThat(group.asked()).isEmpty();
+        } finally {
+            relief.complete(true);
+        }
+        awaitRecovery();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OVERLOADED, 429", "ACCEPTORS_UNKNOWN, 503"})
+    void countsRejectionsInsideABatch(LeaderAnswer.Plain answer, String status) {
+        Counter rejections =
+                meters.get("assent.batch.rejections").tag("status", status).counter();
+        double before = rejections.count();
+        group.answers(answer);
+
+        String begins = "{'requests':[{'begin':{}},{'begin':{'timeout':'never'}},{'begin':{}}]}";
+        assertThat(api.post("/v1/batch", begins).status()).isEqualTo(200);
+
+        assertThat(rejections.count()).isEqualTo(before + 2);
+    }
+
+    private Collection<Timer> rejectedBeginTimers() {
+        return meters.find("http.server.requests")
+                .tags("uri", "/v1/transactions", "method", "POST", "status", "429")
+                .timers();
+    }
+
+    private long rejectedBegins() {
+        return rejectedBeginTimers().stream().mapToLong(Timer::count).sum();
+    }
+
+    private void awaitRecovery() {
+        group.answers(new LeaderAnswer.Shown(
+                FakeGroup.transaction(group.issue(), Transaction.State.COMMITTED, Outcome.COMMITTED), true));
         await().atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
                 .until(() -> api.post("/v1/transactions", "{}").status() == 201);
     }
 }

@@ -131,7 +131,8 @@ final class FastPathFilter extends OncePerRequestFilter {
         return isEmpty(request) ? null : RestJson.STRICT.readValue(request.getInputStream(), type);
     }
 
-    private static void write(ResponseEntity<?> entity, HttpServletResponse response) throws IOException {
+    /** Writes a response without Spring MVC. */
+    static void write(ResponseEntity<?> entity, HttpServletResponse response) throws IOException {
         Object body = entity.getBody();
         byte[] bytes = body instanceof byte[] written ? written : RestJson.STRICT.writeValueAsBytes(body);
         response.setStatus(entity.getStatusCode().value());

@@ -33,7 +33,8 @@ class FirstElectionTest {
             RaftProperties settings =
                     cluster.start(1).log(0).division().getRaftServer().getProperties();
 
-            assertThat(RaftServerConfigKeys.Rpc.firstElectionTimeoutMin(settings).toLong(TimeUnit.MINUTES))
+            assertThat(RaftServerConfigKeys.Rpc.firstElectionTimeoutMin(settings)
+                            .toLong(TimeUnit.MINUTES))
                     .isEqualTo(10);
         }
     }

@@ -26,7 +26,7 @@ class AdmissionTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    private final Admission admission = new Admission(SOFT_LIMIT, HEAP, nanos::get, meters);
+    private final Admission admission = new Admission(SOFT_LIMIT, HEAP, Duration.ofHours(1), nanos::get, meters);
     private final CompletableFuture<Boolean> participant = new CompletableFuture<>();
     private final AtomicInteger started = new AtomicInteger();
 
@@ -60,6 +60,20 @@ class AdmissionTest {
         assertThatCode(admission::admit).doesNotThrowAnyException();
     }
 
+    /** Returns how many of the begin requests are rejected, each of which waits for the given time in the queue. */
+    private int rejectedAfterQueueing(int begins, Duration time) {
+        AtomicInteger rejected = new AtomicInteger();
+        Executor server = admission.instrument(request -> {
+            nanos.addAndGet(time.toNanos());
+            request.run();
+            nanos.addAndGet(-time.toNanos()); // The next request has waited during the same time.
+        });
+        for (int i = 0; i < begins; i++) {
+            server.execute(() -> rejected.addAndGet(admission.tryAdmit() == null ? 0 : 1));
+        }
+        return rejected.get();
+    }
+
     private double inProgress() {
         return meters.get("assent.admission.requests").gauge().value();
     }
@@ -90,6 +104,22 @@ class AdmissionTest {
         nanos.addAndGet(Duration.ofSeconds(2).toNanos());
         assertAdmits();
         assertThat(meters.get("assent.admission.refused").counter().count()).isEqualTo(1);
+    }
+
+    @Test
+    void rejectsInProportionToTheQueueTimeWhileRejectedCallersAreWaiting() {
+        commitsWait(SOFT_LIMIT + 1);
+        hundredRequestsQueueFor(Duration.ofSeconds(1));
+        assertThat(rejectedAfterQueueing(2 * SOFT_LIMIT, Duration.ZERO)).isEqualTo(2 * SOFT_LIMIT);
+        answer();
+        await().until(() -> inProgress() == 0);
+
+        assertThat(rejectedAfterQueueing(1_000, Duration.ZERO)).isZero();
+        assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(20))).isBetween(100, 600);
+        assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(100))).isEqualTo(1_000);
+
+        nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+        assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(100))).isZero();
     }
 
     @Test
