@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import org.springframework.http.HttpHeaders;
@@ -21,7 +22,8 @@ final class TrainingParticipant implements AutoCloseable {
     private final HttpServer server;
 
     TrainingParticipant() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(HOST, 0), 0, "/", TrainingParticipant::reply);
+        server = HttpServer.create(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", TrainingParticipant::reply);
         server.start();
     }
 

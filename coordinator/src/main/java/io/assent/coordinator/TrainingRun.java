@@ -9,27 +9,25 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
-import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The training run for the JVM's ahead-of-time cache, which {@code deploy/unpack} and the image build execute. Starts
- * a single node with temporary data, runs transactions of every protocol, and exits. The cache then holds the classes
- * that a node needs to become ready and to serve its first requests.
+ * a temporary cluster, runs transactions of every protocol through each node, transfers leadership, adds a group, and
+ * exits. The cache then holds the classes that a node needs to become ready, to take over a group and to serve its
+ * first requests.
  */
 public final class TrainingRun {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
     private static final String TRANSACTIONS = "/v1/transactions";
 
     private final HttpClient client;
@@ -44,25 +42,22 @@ public final class TrainingRun {
 
     /** Runs the training, and throws an exception if a request fails. */
     public static void main(String[] args) throws IOException, InterruptedException {
-        Path directory = Files.createTempDirectory(Path.of(""), "training").toAbsolutePath();
-        try (ConfigurableApplicationContext context = CoordinatorApplication.start(
-                        "--server.address=127.0.0.1",
-                        "--server.port=0",
-                        "--server.tomcat.basedir=" + directory.resolve("tomcat"),
-                        "--assent.node.data-dir=" + directory.resolve("data"),
-                        // The disk of a build may be nearly full.
-                        "--assent.raft.space.low=1MB",
-                        "--assent.raft.space.ballast=0");
-                TrainingParticipant participant = new TrainingParticipant();
+        try (TrainingParticipant participant = new TrainingParticipant();
+                TrainingCluster cluster = new TrainingCluster();
                 HttpClient client = HttpClient.newHttpClient()) {
-            String port = context.getEnvironment().getRequiredProperty("local.server.port");
-            new TrainingRun(client, URI.create("http://127.0.0.1:" + port), participant.endpoint()).run();
-        } finally {
-            FileSystemUtils.deleteRecursively(directory);
+            cluster.start();
+            List<TrainingRun> runs = cluster.urls().stream()
+                    .map(node -> new TrainingRun(client, node, participant.endpoint()))
+                    .toList();
+            for (TrainingRun run : runs) {
+                run.runTransactions();
+            }
+            runs.getFirst().transferLeadership();
+            runs.getFirst().addGroup();
         }
     }
 
-    void run() throws IOException, InterruptedException {
+    void runTransactions() throws IOException, InterruptedException {
         send(request("/actuator/health/readiness"));
         for (Protocol protocol : Protocol.values()) {
             String begin = "{\"protocol\": \"" + protocol + "\"}";
@@ -75,15 +70,47 @@ public final class TrainingRun {
                     "/v1/outcomes/lookup",
                     "{\"branches\": [{\"transaction\": \"" + id + "\", \"branch\": \"training-1\"}]}"));
 
-            String keyed = idOf(send(post(TRANSACTIONS, begin)
-                    .header(Headers.IDEMPOTENCY_KEY, UUID.randomUUID().toString())));
-            sendInBatch("{\"transaction\": \"" + keyed + "\", \"commit\": " + commit + "}");
+            sendInBatch("{\"transaction\": \"" + beginWithKey(begin) + "\", \"commit\": " + commit + "}");
 
             String aborted = idOf(sendInBatch("{\"begin\": " + begin + "}").required("transaction"));
             send(post(TRANSACTIONS + "/" + aborted + "/abort", "{}"));
         }
-        send(request("/v1/cluster"));
+        send(post(
+                "/v1/leases/release", send(post("/v1/leases", "{\"count\": 2}")).toString()));
         exchange(request("/actuator/prometheus"));
+    }
+
+    /** Transfers group 0 to another node, which has to adopt an open transaction. */
+    private void transferLeadership() throws IOException, InterruptedException {
+        String open = beginWithKey("{}");
+        String target = leader().equals("n1") ? "n2" : "n1";
+        retryUntil("the transfer of leadership", () -> {
+            send(post("/v1/cluster/groups/0/leader", "{\"node\": \"" + target + "\"}"));
+            return leader().equals(target);
+        });
+        send(post(TRANSACTIONS + "/" + open + "/abort", "{}"));
+    }
+
+    private String leader() throws IOException, InterruptedException {
+        return send(request("/v1/cluster")).at("/groups/0/leader").asString("");
+    }
+
+    private void addGroup() throws IOException, InterruptedException {
+        // A new cluster rejects changes until all nodes have agreed on the cluster version.
+        HttpRequest change = withBody("PATCH", "/v1/cluster", "{\"groups\": 2}").build();
+        retryUntil(
+                "the start of a change",
+                () -> client.send(change, BodyHandlers.ofString()).statusCode() == HttpStatus.ACCEPTED.value());
+        retryUntil("the end of a change", () -> {
+            JsonNode layout = send(request("/v1/cluster/layout"));
+            return layout.required("groups").size() == 2
+                    && layout.required("settled").asBoolean();
+        });
+    }
+
+    private String beginWithKey(String body) throws IOException, InterruptedException {
+        String key = UUID.randomUUID().toString();
+        return idOf(send(post(TRANSACTIONS, body).header(Headers.IDEMPOTENCY_KEY, key)));
     }
 
     private String branch(int number, Protocol protocol) {
@@ -108,9 +135,13 @@ public final class TrainingRun {
     }
 
     private HttpRequest.Builder post(String path, String body) {
+        return withBody("POST", path, body);
+    }
+
+    private HttpRequest.Builder withBody(String method, String path, String body) {
         return request(path)
                 .header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE)
-                .POST(BodyPublishers.ofString(body));
+                .method(method, BodyPublishers.ofString(body));
     }
 
     private JsonNode send(HttpRequest.Builder request) throws IOException, InterruptedException {
@@ -131,5 +162,19 @@ public final class TrainingRun {
                     + response.statusCode() + ": " + response.body());
         }
         return response.body();
+    }
+
+    private static void retryUntil(String event, Attempt attempt) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (!attempt.succeeds()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IOException("The training run waited " + TIMEOUT.toSeconds() + " seconds for " + event);
+            }
+            Thread.sleep(RETRY_PAUSE);
+        }
+    }
+
+    private interface Attempt {
+        boolean succeeds() throws IOException, InterruptedException;
     }
 }

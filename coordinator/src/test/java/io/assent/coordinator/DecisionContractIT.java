@@ -252,7 +252,7 @@ class DecisionContractIT extends SingleNodeFixture {
     void theTrainingRunCommitsTransactionsOfEveryProtocol() throws Exception {
         try (TrainingParticipant trainee = new TrainingParticipant();
                 HttpClient client = HttpClient.newHttpClient()) {
-            new TrainingRun(client, URI.create(api.url()), trainee.endpoint()).run();
+            new TrainingRun(client, URI.create(api.url()), trainee.endpoint()).runTransactions();
 
             JsonNode committed = api.get("/v1/transactions?participant=training-1&state=COMMITTED")
                     .expect(200)
