@@ -46,7 +46,7 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
     private static final double STANDING_QUEUE = 16;
 
     /** The time in the queue at which the share of rejected begin requests reaches 100%. */
-    private static final long MAX_QUEUE_NANOS = Duration.ofMillis(80).toNanos();
+    private static final long MAX_QUEUE_NANOS = Duration.ofMillis(50).toNanos();
 
     /** Shorter than the usual timeout of a health probe, which is one second or more. */
     private static final Duration PERMIT_WAIT = Duration.ofMillis(500);

@@ -115,7 +115,7 @@ class AdmissionTest {
         await().until(() -> inProgress() == 0);
 
         assertThat(rejectedAfterQueueing(1_000, Duration.ZERO)).isZero();
-        assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(20))).isBetween(100, 600);
+        assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(20))).isBetween(250, 550);
         assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(100))).isEqualTo(1_000);
 
         nanos.addAndGet(Duration.ofSeconds(5).toNanos());
