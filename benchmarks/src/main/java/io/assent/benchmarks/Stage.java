@@ -74,7 +74,7 @@ enum Stage {
             case RETENTION -> Map.of("warm-up", "20s", "window", "16s");
             // The optimizing compilers of four new JVMs would saturate a small machine.
             case SCALING ->
-                Map.of("jvm", "-Xms256m,-Xmx512m,-XX:TieredStopAtLevel=1", "warm-up", "10s", "window", "8s");
+                Map.of("jvm", "-Xms256m,-Xmx512m,-XX:TieredStopAtLevel=1", "warm-up", "60s", "window", "8s");
             case PROTOCOLS -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
             case STARTUP -> Map.of();
         };

@@ -19,7 +19,7 @@ public record BankProgram(Path jar, @Nullable Path library, boolean withAction, 
     private static final String LAUNCHER = "org.springframework.boot.loader.launch.PropertiesLauncher";
 
     List<String> command(List<String> arguments) {
-        List<String> options = new ArrayList<>(List.of("-Xmx1g"));
+        List<String> options = new ArrayList<>(List.of("-Xms512m", "-Xmx1g"));
         if (withAction) {
             options.add("-Dbenchmark.action=true");
         }
