@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -179,6 +181,26 @@ class ThreeNodesIT {
                                     == 202
                             && chosen.equals(asked.get("/v1/cluster", BEARER).text("/groups/1/leader")));
         }
+    }
+
+    @Test
+    @Tag("L10")
+    @Order(Order.DEFAULT + 1)
+    void aLeasedTransactionSurvivesAPlannedChangeOfLeader() {
+        String id = node(1).post("/v1/leases", "{'begin':{'timeout':'10m'},'count':2}", BEARER)
+                .expect(201)
+                .text("/transactions/1");
+        int group = TransactionId.parse(id).group();
+        String leaderField = "/groups/" + group + "/leader";
+        String next = node(1).get("/v1/cluster", BEARER).text(leaderField).equals("n1") ? "n2" : "n1";
+
+        await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(() -> {
+            node(1).post("/v1/cluster/groups/" + group + "/leader", "{'node':'" + next + "'}", BEARER);
+            return next.equals(node(1).get("/v1/cluster", BEARER).text(leaderField));
+        });
+
+        node(1).post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
+                .expect(200);
     }
 
     @Test
