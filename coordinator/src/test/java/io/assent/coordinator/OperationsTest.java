@@ -131,6 +131,8 @@ class OperationsTest {
                         "/v1/transactions/{id}/commit",
                         "/v1/transactions/{id}/abort",
                         "/v1/transactions/{id}/resolution",
+                        "/v1/leases",
+                        "/v1/leases/release",
                         "/v1/batch",
                         "/v1/outcomes/lookup",
                         "/v1/participants",
