@@ -4,12 +4,14 @@ import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.protocol.SystemTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three real nodes: whichever an operator asks, it names the participant that is in the way, and what to do. */
+@SystemTest
 class StuckTransactionIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
