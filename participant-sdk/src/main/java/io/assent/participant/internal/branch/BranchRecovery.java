@@ -193,9 +193,8 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
         if (due.isEmpty()) {
             return;
         }
-        List<LookupRequest.Item> items = due.stream()
-                .map(branch -> new LookupRequest.Item(branch.transaction().toString(), branches.participant()))
-                .toList();
+        List<LookupRequest.Item> items =
+                due.stream().map(LiveBranch::lookupItem).toList();
         LookupAnswer response;
         try {
             response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));

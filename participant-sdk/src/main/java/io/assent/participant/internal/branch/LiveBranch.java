@@ -7,6 +7,7 @@ import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
@@ -129,6 +130,11 @@ final class LiveBranch {
     /** Returns the transaction id. */
     TransactionId transaction() {
         return transaction;
+    }
+
+    /** Returns the item that identifies this branch in an outcome lookup. */
+    LookupRequest.Item lookupItem() {
+        return new LookupRequest.Item(transaction.toString(), state.participant());
     }
 
     /** Returns the branch's live or prepared work, or empty if there is none or it is unknown. */

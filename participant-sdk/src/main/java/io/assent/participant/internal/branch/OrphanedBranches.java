@@ -55,14 +55,14 @@ final class OrphanedBranches {
         }
         Set<LookupRequest.Item> aborted = abortedAmong(candidates);
         return candidates.stream()
-                .filter(branch -> aborted.contains(queryFor(branch)))
+                .filter(branch -> aborted.contains(branch.lookupItem()))
                 .toList();
     }
 
     private Set<LookupRequest.Item> abortedAmong(List<LiveBranch> candidates) {
         try {
             return coordinators
-                    .lookup(candidates.stream().map(this::queryFor).toList(), Deadline.in(LOOKUP_TIMEOUT))
+                    .lookup(candidates.stream().map(LiveBranch::lookupItem).toList(), Deadline.in(LOOKUP_TIMEOUT))
                     .outcomes()
                     .stream()
                     .filter(item -> LookupOutcome.ABORTED.name().equals(item.outcome()))
@@ -72,9 +72,5 @@ final class OrphanedBranches {
             LOG.debug("Failed to look up unprepared branches. They are rolled back at their deadlines.", e);
             return Set.of();
         }
-    }
-
-    private LookupRequest.Item queryFor(LiveBranch branch) {
-        return new LookupRequest.Item(branch.transaction().toString(), branches.participant());
     }
 }
