@@ -28,7 +28,6 @@ final class LeasePool {
 
     private final Deque<Lease> leases = new ArrayDeque<>();
     private final List<List<TransactionId>> expired = new ArrayList<>();
-    private int size;
     private int target;
     private int begins;
     private long countingSince;
@@ -53,7 +52,6 @@ final class LeasePool {
         if (oldest == null) {
             return Optional.empty();
         }
-        size--;
         if (oldest.ids().size() == 1) {
             leases.remove();
         }
@@ -62,15 +60,17 @@ final class LeasePool {
 
     private void expire(long now) {
         while (!leases.isEmpty() && now - leases.getFirst().expiresAt() >= 0) {
-            List<TransactionId> unused = List.copyOf(leases.remove().ids());
-            size -= unused.size();
-            expired.add(unused);
+            expired.add(List.copyOf(leases.remove().ids()));
         }
     }
 
     /** Returns how many IDs to lease now. That is none unless a transaction has begun since the last lease. */
     synchronized int shortfall() {
-        return demanded && size <= target / 2 ? Math.min(target, LeaseRequest.MAX_COUNT) : 0;
+        return demanded && size() <= target / 2 ? Math.min(target, LeaseRequest.MAX_COUNT) : 0;
+    }
+
+    private int size() {
+        return leases.stream().mapToInt(lease -> lease.ids().size()).sum();
     }
 
     /** Adds the IDs of a lease, which may be none, that was requested at the given time. */
@@ -78,7 +78,6 @@ final class LeasePool {
         demanded = false;
         if (!ids.isEmpty()) {
             leases.add(new Lease(new ArrayDeque<>(ids), requestedAt + LeaseRequest.DURATION.toNanos()));
-            size += ids.size();
         }
     }
 
@@ -92,7 +91,7 @@ final class LeasePool {
 
     /** Returns whether the pool has no IDs to use or to release. */
     synchronized boolean isEmpty() {
-        return size == 0 && expired.isEmpty();
+        return leases.isEmpty() && expired.isEmpty();
     }
 
     /** Returns whether the pool is empty and this kind of transaction has not begun for a while. */
