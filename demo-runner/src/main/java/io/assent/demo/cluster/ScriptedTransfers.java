@@ -6,8 +6,8 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.initiator.LastCall;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.api.Headers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +97,7 @@ public final class ScriptedTransfers {
                 .headers(headers -> {
                     headers.set("Call-Id", UUID.randomUUID().toString());
                     if (prepareNow) {
-                        headers.set(Headers.PREPARE, "now");
+                        LastCall.mark(headers);
                     }
                 })
                 .body(Map.of("amount", amount))

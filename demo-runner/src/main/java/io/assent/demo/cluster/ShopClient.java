@@ -2,9 +2,9 @@ package io.assent.demo.cluster;
 
 import io.assent.launcher.Server;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.initiator.LastCall;
 import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.api.Headers;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
@@ -105,7 +105,7 @@ public final class ShopClient {
         transactions.execute(List.of(transaction -> {
             http.post()
                     .uri("/orders")
-                    .header(Headers.PREPARE, "now")
+                    .headers(LastCall::mark)
                     .body(new Order(id, customer))
                     .retrieve()
                     .toBodilessEntity();
