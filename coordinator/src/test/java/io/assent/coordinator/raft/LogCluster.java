@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowingConsumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
@@ -33,6 +34,7 @@ final class LogCluster implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(90);
 
+    private static final int ATTEMPTS = 3;
     private static final AtomicLong BATCHES = new AtomicLong();
 
     private final Path directory;
@@ -184,6 +186,28 @@ final class LogCluster implements AutoCloseable {
                 .mapToInt(Map.Entry::getKey)
                 .findFirst()
                 .orElse(0);
+    }
+
+    /**
+     * Runs checks that need one leader from start to end. A busy machine can cause an election at any time, so checks
+     * that fail across an election are repeated. Checks that cause the election themselves fail every time.
+     */
+    void inOneTerm(int group, ThrowingConsumer<Node> checks) {
+        for (int attempt = 1; ; attempt++) {
+            Node leader = node(awaitLeader(group));
+            Log.Leadership before = leader.log(group).leadership();
+            try {
+                assertThat(before.ready()).isTrue();
+                checks.accept(leader);
+                return;
+            } catch (AssertionError e) {
+                boolean undisturbed =
+                        before.ready() && before.equals(leader.log(group).leadership());
+                if (undisturbed || attempt == ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
     }
 
     static BatchId nextBatch() {

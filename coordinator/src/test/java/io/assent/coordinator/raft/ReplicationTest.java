@@ -20,13 +20,13 @@ import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.LogRecordCodec;
 import io.assent.protocol.state.TransactionStatus;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -62,38 +62,39 @@ class ReplicationTest {
 
     @Test
     void factsComeInTheOrderOfTheLogAndOfTheRecords() {
-        Node leader = cluster.node(cluster.awaitLeader(0));
-        Recorder told = leader.told(0);
-        long term = leader.log(0).leadership().term();
-        List<BatchId> batches = new ArrayList<>();
-        for (int i = 0; i < 20; i++) {
-            BatchId id = nextBatch();
-            batches.add(id);
-            TransactionId first = Records.id(0, term, 100 + 2L * i);
-            TransactionId second = Records.id(0, term, 101 + 2L * i);
-            leader.log(0)
-                    .append(
-                            id,
-                            term,
-                            List.of(
-                                    Records.enrolled(first),
-                                    Records.decided(first),
-                                    Records.aborted(second),
-                                    Records.decided(second)));
-        }
-        batches.forEach(id -> awaitTold(told, id));
+        cluster.inOneTerm(0, leader -> {
+            Recorder told = leader.told(0);
+            long term = leader.log(0).leadership().term();
+            List<BatchId> batches = new ArrayList<>();
+            for (int i = 0; i < 20; i++) {
+                BatchId id = nextBatch();
+                batches.add(id);
+                TransactionId first = Records.id(0, term, 100 + 2L * i);
+                TransactionId second = Records.id(0, term, 101 + 2L * i);
+                leader.log(0)
+                        .append(
+                                id,
+                                term,
+                                List.of(
+                                        Records.enrolled(first),
+                                        Records.decided(first),
+                                        Records.aborted(second),
+                                        Records.decided(second)));
+            }
+            batches.forEach(id -> awaitTold(told, id));
 
-        List<Recorder.Applied> applied = told.all().stream()
-                .filter(Recorder.Applied.class::isInstance)
-                .map(Recorder.Applied.class::cast)
-                .filter(event -> batches.contains(event.id()))
-                .toList();
-        assertThat(applied).extracting(Recorder.Applied::id).containsExactlyElementsOf(batches);
-        assertThat(applied).extracting(Recorder.Applied::index).isSorted().doesNotHaveDuplicates();
-        assertThat(applied)
-                .allSatisfy(event -> assertThat(event.facts())
-                        .containsExactly(Known.APPLIED, Known.COMMITTED, Known.ABORTED, Known.ABORTED));
-        cluster.awaitSameState(0, applied.getLast().index());
+            List<Recorder.Applied> applied = told.all().stream()
+                    .filter(Recorder.Applied.class::isInstance)
+                    .map(Recorder.Applied.class::cast)
+                    .filter(event -> batches.contains(event.id()))
+                    .toList();
+            assertThat(applied).extracting(Recorder.Applied::id).containsExactlyElementsOf(batches);
+            assertThat(applied).extracting(Recorder.Applied::index).isSorted().doesNotHaveDuplicates();
+            assertThat(applied)
+                    .allSatisfy(event -> assertThat(event.facts())
+                            .containsExactly(Known.APPLIED, Known.COMMITTED, Known.ABORTED, Known.ABORTED));
+            cluster.awaitSameState(0, applied.getLast().index());
+        });
     }
 
     @Test
@@ -134,72 +135,86 @@ class ReplicationTest {
 
     @Test
     void aFollowerRefuses() {
-        int n = cluster.awaitLeader(0);
-        Node follower = cluster.node(n % 3 + 1);
-        ApplyResult standing = factOf(follower, Records.id(0, 1, 5_000));
+        cluster.inOneTerm(0, leader -> {
+            Node follower = cluster.running().stream()
+                    .filter(node -> !node.equals(leader))
+                    .findFirst()
+                    .orElseThrow();
+            ApplyResult standing = factOf(follower, Records.id(0, 1, 5_000));
 
-        Recorder.Told told = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
+            Recorder.Told told = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
 
-        assertThat(told).isInstanceOf(Recorder.Refused.class);
-        assertThat(factOf(follower, Records.id(0, 1, 5_000))).isEqualTo(standing);
+            assertThat(told).isInstanceOf(Recorder.Refused.class);
+            assertThat(factOf(follower, Records.id(0, 1, 5_000))).isEqualTo(standing);
+        });
     }
 
     @Test
     void aBatchThatIsTooLargeIsRefusedAndTheLeaderStays() {
-        Node leader = cluster.node(cluster.awaitLeader(2));
-        long term = leader.log(2).leadership().term();
-        var record = Records.decided(Records.id(2, term, 1));
-        var many = Collections.nCopies(Log.MAX_ENTRY_BYTES / 100, record);
-        BatchId id = nextBatch();
+        cluster.inOneTerm(2, leader -> {
+            long term = leader.log(2).leadership().term();
+            var record = Records.decided(Records.id(2, term, 1));
+            var many = Collections.nCopies(Log.MAX_ENTRY_BYTES / 100, record);
+            BatchId id = nextBatch();
 
-        leader.log(2).append(id, term, many);
+            leader.log(2).append(id, term, many);
 
-        assertThat(awaitTold(leader.told(2), id)).isInstanceOf(Recorder.Refused.class);
-        assertThat(append(leader, 2, record)).isInstanceOf(Recorder.Applied.class);
-        assertThat(leader.log(2).leadership().term()).isEqualTo(term);
+            assertThat(awaitTold(leader.told(2), id)).isInstanceOf(Recorder.Refused.class);
+            assertThat(append(leader, 2, record)).isInstanceOf(Recorder.Applied.class);
+            assertThat(leader.log(2).leadership().term()).isEqualTo(term);
+        });
     }
 
     @Test
     void aDecisionAsLargeAsAnEntryIsApplied() {
-        Node leader = cluster.node(cluster.awaitLeader(2));
-        long term = leader.log(2).leadership().term();
-        List<Member> members = IntStream.range(0, 128)
-                .mapToObj(i -> Member.of("p" + i, "http://127.0.0.1/" + "u".repeat(4_030))
-                        .withVote(Vote.YES))
-                .toList();
-        var decision = new LogRecord.Decided(Records.id(2, term, 2), members, 1_000);
-        assertThat(LogRecordCodec.encode(List.of(decision))).hasSizeGreaterThan(Log.MAX_ENTRY_BYTES * 97 / 100);
+        cluster.inOneTerm(2, leader -> {
+            long term = leader.log(2).leadership().term();
+            List<Member> members = IntStream.range(0, 128)
+                    .mapToObj(i -> Member.of("p" + i, "http://127.0.0.1/" + "u".repeat(4_030))
+                            .withVote(Vote.YES))
+                    .toList();
+            var decision = new LogRecord.Decided(Records.id(2, term, 2), members, 1_000);
+            assertThat(LogRecordCodec.encode(List.of(decision))).hasSizeGreaterThan(Log.MAX_ENTRY_BYTES * 97 / 100);
 
-        assertThat(cluster.commit(2, decision).facts()).containsExactly(Known.COMMITTED);
+            assertThat(cluster.commit(2, decision).facts()).containsExactly(Known.COMMITTED);
+        });
     }
 
     @Test
-    void aRequestThatIsNotOfTheLeadersProcessIsNotAppended() throws IOException {
-        Node leader = cluster.node(cluster.awaitLeader(1));
-        long end = leader.log(1).division().getRaftLog().getNextIndex();
+    void aRequestThatIsNotOfTheLeadersProcessIsNotAppended() {
+        cluster.inOneTerm(1, leader -> {
+            long end = leader.log(1).division().getRaftLog().getNextIndex();
 
-        RaftClientReply reply = ((RaftClientAsynchronousProtocol) leader.log(1).division())
-                .submitClientRequestAsync(RaftClientRequest.newBuilder()
-                        .setClientId(ClientId.randomId())
-                        .setServerId(leader.log(1).division().getId())
-                        .setGroupId(leader.log(1).id())
-                        .setCallId(1)
-                        .setMessage(Message.valueOf("anything"))
-                        .setType(RaftClientRequest.writeRequestType())
-                        .build())
-                .join();
+            RaftClientReply reply = ((RaftClientAsynchronousProtocol)
+                            leader.log(1).division())
+                    .submitClientRequestAsync(RaftClientRequest.newBuilder()
+                            .setClientId(ClientId.randomId())
+                            .setServerId(leader.log(1).division().getId())
+                            .setGroupId(leader.log(1).id())
+                            .setCallId(1)
+                            .setMessage(Message.valueOf("anything"))
+                            .setType(RaftClientRequest.writeRequestType())
+                            .build())
+                    .join();
 
-        assertThat(reply.getException()).isInstanceOf(StateMachineException.class);
-        assertThat(leader.log(1).division().getRaftLog().getNextIndex()).isEqualTo(end);
-        assertThat(append(leader, 1)).isInstanceOf(Recorder.Applied.class);
+            assertThat(reply.getException()).isInstanceOf(StateMachineException.class);
+            assertThat(leader.log(1).division().getRaftLog().getNextIndex()).isEqualTo(end);
+            assertThat(append(leader, 1)).isInstanceOf(Recorder.Applied.class);
+        });
     }
 
     @Test
     void aNewLeaderIsReadyOnlyWhenEveryOlderEntryIsApplied() {
+        var committed = new AtomicReference<TransactionId>();
+        cluster.inOneTerm(0, first -> {
+            committed.set(Records.id(0, first.log(0).leadership().term(), 7_000));
+            assertThat(cluster.commit(0, Records.decided(committed.get())).facts())
+                    .containsExactly(Known.COMMITTED);
+        });
+        TransactionId id = committed.get();
+        Recorder.Applied last = cluster.commit(0);
         int old = cluster.awaitLeader(0);
         long oldTerm = cluster.node(old).log(0).leadership().term();
-        TransactionId id = Records.id(0, oldTerm, 7_000);
-        Recorder.Applied last = cluster.commit(0, Records.decided(id));
         Node killed = cluster.kill(old);
 
         Node leader = cluster.node(cluster.awaitLeader(0));
