@@ -58,6 +58,22 @@ class ApiContractIT extends SingleNodeFixture {
                 .doesNotContain(unused);
     }
 
+    @Test
+    void anAbortWithTheMessageOfAReleaseIsListed() {
+        String id =
+                api.post("/v1/transactions", "{'name':'lookalike'}").expect(201).text("/id");
+
+        api.post("/v1/transactions/" + id + "/abort", "{'message':'The transaction was leased but not used'}")
+                .expect(200);
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(api.get("/v1/transactions?name=lookalike")
+                                .expect(200)
+                                .response()
+                                .body())
+                        .contains(id, "leased but not used"));
+    }
+
     private String lookUp(String id) {
         return api.post("/v1/outcomes/lookup", "{'branches':[{'transaction':'" + id + "','branch':'a'}]}")
                 .expect(200)

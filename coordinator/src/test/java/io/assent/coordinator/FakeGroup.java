@@ -285,6 +285,11 @@ final class FakeGroup implements Group {
     }
 
     @Override
+    public void release(TransactionId id) {
+        var unused = ask("release", id, null, null);
+    }
+
+    @Override
     public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
         return ask("resolve", id, resolution, null);
     }

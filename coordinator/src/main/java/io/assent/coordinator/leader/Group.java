@@ -86,6 +86,9 @@ public interface Group {
      */
     CompletableFuture<LeaderAnswer> abort(TransactionId id, AbortReason reason, List<CommitMember> branches);
 
+    /** Requests the abort of an unused leased transaction, which is then neither counted nor listed as an abort. */
+    void release(TransactionId id);
+
     /** Applies an operator's resolution to a branch that blocks a transaction. Responds once the log has applied it. */
     CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution);
 

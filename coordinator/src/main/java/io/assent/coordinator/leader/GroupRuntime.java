@@ -235,6 +235,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
+    public void release(TransactionId id) {
+        var unused = offer(new Request.Release(id, new CompletableFuture<>()));
+    }
+
+    @Override
     public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
         return offer(new Request.Resolve(id, resolution, new CompletableFuture<>()));
     }

@@ -162,7 +162,7 @@ final class Handover {
     boolean redirects(TransactionTable.Entry entry, Request.OfTransaction request) {
         return stage != Stage.SERVING
                 && stage != Stage.DRAINING
-                && !(request instanceof Request.Abort)
+                && !(request instanceof Request.Abort || request instanceof Request.Release)
                 && isIdleAndTransferable(entry.role());
     }
 

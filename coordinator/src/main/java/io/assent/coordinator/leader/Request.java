@@ -76,6 +76,18 @@ sealed interface Request {
         }
     }
 
+    /** A request to abort a leased transaction that its initiator has not used. */
+    record Release(TransactionId id, CompletableFuture<LeaderAnswer> response) implements OfTransaction {
+
+        private static final AbortReason REASON =
+                new AbortReason(AbortReason.Code.INITIATOR, null, "The transaction was leased but not used");
+
+        @Override
+        public CoordinatorEvent event() {
+            return new CoordinatorEvent.AbortRequested(REASON, List.of());
+        }
+    }
+
     record Abort(
             TransactionId id,
             AbortReason reason,

@@ -79,6 +79,7 @@ final class StateResponses {
         boolean committed = transaction.outcome() == Outcome.COMMITTED;
         return switch (request) {
             case Request.Enlist enlist -> RequestRefusal.NOT_ACTIVE;
+            case Request.Release release -> null;
             case Request.Abort abort -> committed ? RequestRefusal.ALREADY_COMMITTED : null;
             case Request.Resolve resolve ->
                 isResolved(resolve.event(), known, transaction) ? null : RequestRefusal.NOTHING_TO_RESOLVE;

@@ -38,10 +38,6 @@ public record Transaction(
         long decidedAt,
         long completedAt) {
 
-    /** The reason with which a leased transaction aborts when its initiator releases it. */
-    public static final AbortReason UNUSED_LEASE =
-            new AbortReason(AbortReason.Code.INITIATOR, null, "The transaction was leased but not used");
-
     static final String FORGOTTEN_ERROR =
             "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
 

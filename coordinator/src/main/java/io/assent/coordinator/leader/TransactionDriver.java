@@ -85,6 +85,9 @@ final class TransactionDriver {
             applyStep(entry, step); // No timeline events yet: the resolution is recorded once it is applied.
             pipeline.markAwaited();
         } else {
+            if (request instanceof Request.Release) {
+                entry.markReleased();
+            }
             advance(entry, step);
             Group.Await await = request.await();
             if (await != null) {

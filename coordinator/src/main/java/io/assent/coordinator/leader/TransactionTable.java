@@ -58,6 +58,7 @@ final class TransactionTable implements LeaderTable {
         private long timerAt;
         private volatile long phaseSince;
         private long commitSince;
+        private boolean unusedLease;
         private final CompactTimeline timeline = new CompactTimeline();
 
         Entry(CoordinatorRole role, Transaction.Description description, long nanos) {
@@ -84,8 +85,12 @@ final class TransactionTable implements LeaderTable {
 
         /** Returns whether the transaction was leased and then released. It is not counted or listed as an abort. */
         boolean isUnusedLease() {
-            return Transaction.UNUSED_LEASE.equals(role.reason())
-                    && role.members().isEmpty();
+            return unusedLease;
+        }
+
+        /** Records that the initiator has released the transaction, unless it has been used or has ended. */
+        void markReleased() {
+            unusedLease |= role.phase() == Phase.ACTIVE && role.members().isEmpty();
         }
 
         /** Returns the decision time, or 0. The role has none for most aborts, because they are not logged with one. */

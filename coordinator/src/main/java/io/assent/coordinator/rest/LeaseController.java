@@ -2,7 +2,6 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderAnswer;
-import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.RefusedRequestException;
@@ -113,9 +112,7 @@ final class LeaseController {
             throw RefusedRequestException.ofField("transactions", "must belong to one lease");
         }
         return routing.atLeader(home, IncomingRequest.of(request), Duration.ZERO, group -> {
-            for (TransactionId id : unusedIds) {
-                var unused = group.abort(id, Transaction.UNUSED_LEASE, List.of());
-            }
+            unusedIds.forEach(group::release);
             return Optional.of(responses.ok(HttpStatus.ACCEPTED, new LeasedIds(given), group));
         });
     }
