@@ -76,7 +76,7 @@ final class GroupHost implements ReplicaHost {
                     .toList();
             epoch = catalog.epoch();
         }
-        // Ratis closes a replica that its own log does not list. The group may still need it, if only for its vote.
+        // Ratis closes a candidate that the leader does not list. The group may still need it, if only for its vote.
         for (int group : changing) {
             if (node.isClosed(group)) {
                 close(group);

@@ -401,6 +401,11 @@ final class FakeGroup implements Group {
         nodes.stream().filter(to).forEach(handedOver::add);
     }
 
+    @Override
+    public void renewTerm() {
+        handOver(any -> true);
+    }
+
     /** The log below. */
     Log log() {
         return new FakeLog();

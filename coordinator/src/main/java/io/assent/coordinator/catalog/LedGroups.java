@@ -2,6 +2,7 @@ package io.assent.coordinator.catalog;
 
 import io.assent.coordinator.catalog.CatalogForms.LeaderMove;
 import io.assent.coordinator.catalog.CatalogForms.SyncForm;
+import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.ReplicaSets;
@@ -126,7 +127,7 @@ final class LedGroups {
     private @Nullable String execute(ReplicaChange.Action action, Log log, Catalog catalog) {
         int group = log.state().group();
         if (replicas.needsNewTerm(group)) {
-            handOver(group, catalog.groups().get(group).nodes());
+            groups.group(group).ifPresent(Group::renewTerm);
             return "is starting a new term";
         }
         return switch (action) {

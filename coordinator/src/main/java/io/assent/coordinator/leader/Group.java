@@ -113,6 +113,9 @@ public interface Group {
      */
     void handOver(Predicate<String> eligible);
 
+    /** Starts a new term in the same way, under any leader, including this one. */
+    void renewTerm();
+
     /** Returns this node's current view of a transaction, or null if it has none. */
     @Nullable
     Transaction show(TransactionId id);

@@ -262,6 +262,14 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         }
     }
 
+    @Override
+    public void renewTerm() {
+        Leader current = leader;
+        if (current != null) {
+            mailbox.post(new Notification.Callback(current.table(), current.handover()::renewTerm));
+        }
+    }
+
     private CompletableFuture<LeaderAnswer> offer(Request request) {
         if (closed) {
             request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);

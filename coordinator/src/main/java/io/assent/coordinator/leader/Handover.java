@@ -87,6 +87,13 @@ final class Handover {
         }
     }
 
+    /** Starts a handover to any replica. If there is no other, this one steps down and is elected again. */
+    void renewTerm() {
+        if (!stopping) {
+            start(any -> true, "replication");
+        }
+    }
+
     /** Starts a handover after which this leader never begins a transaction, even if no other replica takes over. */
     void stop() {
         if (!stopping) {

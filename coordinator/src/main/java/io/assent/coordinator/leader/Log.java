@@ -78,8 +78,9 @@ public interface Log {
 
     /**
      * Requests a leadership transfer to another replica, which starts a new term. Does nothing if this replica is not
-     * the leader or no eligible replica is reachable. The only replica of a group, if eligible, steps down and is
-     * elected again. Transactions that are not in the log abort, so use {@link Group#handOver} instead.
+     * the leader or no eligible replica is reachable. If this replica is eligible, it steps down instead when it is the
+     * only one, or when a stalled membership change prevents a transfer. Transactions that are not in the log abort,
+     * so use {@link Group#handOver} instead.
      *
      * @param eligible selects the eligible replicas by id
      * @return completes when the attempt has ended, whatever its result, and never exceptionally

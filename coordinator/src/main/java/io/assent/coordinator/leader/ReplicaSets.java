@@ -16,7 +16,7 @@ public interface ReplicaSets {
      */
     void reconfigure(int group, ClusterNode node, boolean adds);
 
-    /** Returns whether a voter of a group that this node leads gets no entries until a new term starts. */
+    /** Returns whether a replica of a group that this node leads gets no entries until a new term starts. */
     boolean needsNewTerm(int group);
 
     /** Returns the size of a hosted group's store in bytes. */

@@ -41,7 +41,7 @@ import org.springframework.util.ReflectionUtils;
  *
  * <p>If the log does not list the replica in both halves of the configuration, Ratis lets it vote only after a leader has
  * contacted it. A group of two cannot elect that leader without its vote. The replica is therefore activated when it has
- * received nothing for a while.
+ * received nothing for a while. It starts no election while its log does not list it, because Ratis would close it.
  */
 final class ChangingReplica {
 
@@ -132,9 +132,15 @@ final class ChangingReplica {
         if (change != null) {
             activateIfAbandoned(division);
         }
-        if (paused != copying && division.getInfo().getLifeCycleState().isRunning()) {
-            setPaused(division, copying);
+        boolean pause = copying || change != null && !isVoter(division);
+        if (paused != pause && division.getInfo().getLifeCycleState().isRunning()) {
+            setPaused(division, pause);
         }
+    }
+
+    private static boolean isVoter(RaftServer.Division division) {
+        return division.getRaftConf().getCurrentPeers().stream()
+                .anyMatch(peer -> peer.getId().equals(division.getId()));
     }
 
     private void setPaused(RaftServer.Division division, boolean pause) {

@@ -299,7 +299,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public CompletionStage<?> handOver(Predicate<String> eligible) {
-        return isAlone() && eligible.test(replica())
+        return (isAlone() || membership.isChangeStalled(this)) && eligible.test(replica())
                 ? membership.stepDown(this)
                 : membership.transferLeadership(this, eligible);
     }

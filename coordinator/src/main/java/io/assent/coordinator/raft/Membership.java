@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -56,6 +57,9 @@ final class Membership {
     /** How long a call waits for a change. Sufficient when the new replica has little to catch up on. */
     private static final long CHANGE_WAIT_MILLIS = 1_000;
 
+    /** How long Ratis may take to start the sender of a new replica. */
+    private static final long SENDER_START_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private static final int SPARE_THREADS = 4;
 
     private static final String CHANGE_IN_PROGRESS = "a membership change is in progress";
@@ -69,8 +73,10 @@ final class Membership {
      */
     private final Executor submitters;
 
-    /** The groups whose membership request Ratis has not answered. It may still be copying data to a new replica. */
-    private final Set<Integer> changing = ConcurrentHashMap.newKeySet();
+    /** The membership requests that Ratis has not answered, by group. It may still be copying data to a new replica. */
+    private final Map<Integer, PendingChange> changing = new ConcurrentHashMap<>();
+
+    private record PendingChange(Set<String> replicas, long startedAtNanos) {}
 
     Membership(Supplier<Topology> topology, LogProperties properties) {
         this.topology = topology;
@@ -165,7 +171,7 @@ final class Membership {
     }
 
     private boolean isStable(GroupLog log, RaftServer.Division division, RaftConfiguration configuration) {
-        return !changing.contains(log.group().number())
+        return !changing.containsKey(log.group().number())
                 && configuration.equals(division.getRaftConf())
                 && configuration.getPreviousPeers().isEmpty()
                 && isCommitted(division, configuration);
@@ -192,8 +198,9 @@ final class Membership {
     }
 
     /**
-     * Implements {@link ReplicaSets#needsNewTerm}. Ratis stops sending to a voter for the rest of the term if its sender
-     * was restarted while a new replica caught up.
+     * Implements {@link ReplicaSets#needsNewTerm}. If the sender of a new replica fails while that replica catches up,
+     * Ratis does not replace the sender for the rest of the term. An idle leader then makes the replica a voter, and a
+     * busy one never completes the change.
      */
     boolean needsNewTerm(GroupLog log) {
         RaftServer.Division division = log.division();
@@ -202,9 +209,19 @@ final class Membership {
         }
         RaftConfiguration configuration = division.getRaftConf();
         int senders = Replicas.followers(division).size();
-        return senders > 0
-                && senders < configuration.getCurrentPeers().size() - 1
-                && isStable(log, division, configuration);
+        return isStable(log, division, configuration)
+                ? senders > 0 && senders < configuration.getCurrentPeers().size() - 1
+                : isChangeStalled(log);
+    }
+
+    /** Returns whether a running change has lost the sender of a replica. Ratis refuses leadership transfers then. */
+    boolean isChangeStalled(GroupLog log) {
+        RaftServer.Division division = log.division();
+        PendingChange change = changing.get(log.group().number());
+        return division != null
+                && change != null
+                && System.nanoTime() - change.startedAtNanos() > SENDER_START_NANOS
+                && Replicas.followers(division).size() < change.replicas().size() - 1;
     }
 
     /** Implements {@link ReplicaSets#reconfigure}. */
@@ -305,7 +322,7 @@ final class Membership {
     private CompletableFuture<Members> changeMembers(
             RaftServer server, GroupLog log, List<RaftPeer> from, List<RaftPeer> to) {
         int group = log.group().number();
-        if (!changing.add(group)) {
+        if (changing.putIfAbsent(group, new PendingChange(replicaIds(to), System.nanoTime())) != null) {
             return CompletableFuture.completedFuture(toMembers(from, CHANGE_IN_PROGRESS));
         }
         LOG.info("Changing membership: group={} from={} to={}", group, replicaIds(from), replicaIds(to));

@@ -28,9 +28,11 @@ final class Replicas {
     record Follower(String replica, long millisSinceResponse, long matchIndex) {}
 
     static List<Replica> of(Topology.Group group, String self, RaftServer.@Nullable Division division) {
+        // The log of a closed replica cannot be read.
         return group.nodes().stream()
-                .map(node ->
-                        division == null ? new Replica(node, null, Role.UNKNOWN, null, null) : of(node, self, division))
+                .map(node -> division == null || !division.getInfo().isAlive()
+                        ? new Replica(node, null, Role.UNKNOWN, null, null)
+                        : of(node, self, division))
                 .toList();
     }
 

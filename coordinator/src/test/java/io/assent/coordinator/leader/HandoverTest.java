@@ -222,6 +222,16 @@ class HandoverTest {
     }
 
     @Test
+    void aLeaderWithoutAResponsiveFollowerStillRenewsItsTerm() {
+        stage.log.replicas = List.of(new Log.Replica("n1", "n1", Log.Role.LEADER, null, null));
+
+        stage.leader.handover().renewTerm();
+        stage.turn();
+
+        assertThat(stage.log.handedTo).accepts("n1");
+    }
+
+    @Test
     void aStoppingLeaderWithoutASuccessorBeginsNothingAndKeepsItsTransactionsForTheRestart() {
         TransactionId id = stage.begin();
         stage.leader.handover().stop();

@@ -19,12 +19,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.FileSystemUtils;
 
 /** Restarts replicas whose logs lag behind a change of the voters. A copy of an old log stands in for a crash. */
@@ -116,15 +120,58 @@ class ReplicaChangeTest {
         });
     }
 
+    @Test
+    void aBusyLeaderThatHasLostTheSenderOfANewReplicaStartsANewTerm() {
+        Catalog catalog = adding("n2", "n1");
+        RaftNode first = start(1, catalog);
+        GroupLog log = (GroupLog) first.hosted().getFirst();
+        RaftServer.Division division = Objects.requireNonNull(log.division());
+        await().atMost(PATIENCE).until(() -> {
+            first.reconfigure(0, nodes.getLast(), true);
+            return !Replicas.followers(division).isEmpty();
+        });
+        long term = log.leadership().term();
+
+        restartSenders(division);
+        await().atMost(PATIENCE).until(() -> {
+            log.append(LogCluster.nextBatch(), term, List.of());
+            return first.needsNewTerm(0) || log.leadership().term() != term;
+        });
+
+        start(2, catalog);
+        await().atMost(PATIENCE).until(() -> {
+            log.append(LogCluster.nextBatch(), log.leadership().term(), List.of());
+            if (first.needsNewTerm(0)) {
+                var unused = log.handOver(any -> true);
+            }
+            first.reconfigure(0, nodes.getLast(), true);
+            return hasTwoVoters(first);
+        });
+        assertThat(log.leadership().term()).isGreaterThan(term);
+    }
+
+    /** Does what Ratis does after a sender has failed. */
+    private static void restartSenders(RaftServer.Division division) {
+        Object role = Objects.requireNonNull(ReflectionTestUtils.invokeMethod(division, "getRole"));
+        LeaderState leader = Objects.requireNonNull(ReflectionTestUtils.invokeMethod(role, "getLeaderStateNonNull"));
+        Stream<LogAppender> senders =
+                Objects.requireNonNull(ReflectionTestUtils.invokeMethod(leader, "getLogAppenders"));
+        senders.toList().forEach(leader::restart);
+    }
+
+    private static boolean hasTwoVoters(RaftNode leader) {
+        return leader.voters(0)
+                .filter(voters -> voters.stable() && voters.nodes().size() == 2)
+                .isPresent();
+    }
+
     /** Adds n2 to the voters, and stops both nodes. */
     private void add(Catalog catalog) {
         RaftNode first = start(1, catalog);
         start(2, catalog);
         await().atMost(PATIENCE).until(() -> {
             first.reconfigure(0, nodes.getLast(), true);
-            return first.voters(0)
-                    .filter(voters -> voters.stable() && voters.nodes().size() == 2)
-                    .isPresent();
+            return hasTwoVoters(first);
         });
         stopAll();
     }
@@ -138,14 +185,16 @@ class ReplicaChangeTest {
         FileSystemUtils.deleteRecursively(cluster.dataDir(2).resolve("raft"));
         FileSystemUtils.copyRecursively(early, cluster.dataDir(2).resolve("raft"));
 
-        RaftNode restarted = start(1, catalog);
         RaftNode lagging = start(2, catalog);
+        RaftServer.Division division =
+                Objects.requireNonNull(((GroupLog) lagging.hosted().getFirst()).division());
+        await().atMost(PATIENCE).until(() -> division.getInfo().isCandidate());
 
+        RaftNode restarted = start(1, catalog);
         await().atMost(PATIENCE).until(() -> {
-            if (lagging.isClosed(0)) {
-                lagging.remove(0);
-                lagging.open(0);
-            }
+            assertThat(lagging.isClosed(0))
+                    .as("closed as a candidate that is not a voter")
+                    .isFalse();
             return restarted
                             .voters(0)
                             .filter(voters -> voters.behind().isEmpty())
