@@ -1,0 +1,78 @@
+package io.assent.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.Polling;
+import io.assent.launcher.Server;
+import io.assent.participant.Deadline;
+import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.protocol.FullTierTest;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BeginRequest;
+import io.assent.system.PlainHttp;
+import io.assent.system.ServerGroup;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The current SDK works with the coordinator of each release, which does not know its newer requests. */
+@FullTierTest
+class ReleasedCoordinatorIT {
+
+    private static final int CALLERS = 16;
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @ParameterizedTest
+    @MethodSource("io.assent.system.compatibility.Release#all")
+    void aBusyInitiatorCommitsWithoutLeases(Release release) throws IOException {
+        try (ServerGroup servers = new ServerGroup(directory);
+                ExecutorService callers = Executors.newFixedThreadPool(CALLERS)) {
+            Server coordinator = servers.startCoordinator(
+                    List.of("-jar", release.coordinatorJar().toString()), ReleasedNames.OPTION);
+            servers.awaitReady();
+            var client = new RestCoordinatorClient(List.of(coordinator.url()), null, TIMEOUT, TIMEOUT);
+
+            Polling.until("the SDK has requested a lease", Timeouts.CONDITION, () -> {
+                commitMany(client, callers);
+                return hasRespondedWithNotFound(coordinator);
+            });
+            commitMany(client, callers);
+
+            assertThat(PlainHttp.post(coordinator.url() + "/v1/leases", "{\"count\":2}")
+                            .statusCode())
+                    .isEqualTo(404);
+        }
+    }
+
+    private static void commitMany(RestCoordinatorClient client, ExecutorService callers) {
+        List<CompletableFuture<String>> outcomes = IntStream.range(0, 20 * CALLERS)
+                .mapToObj(any -> CompletableFuture.supplyAsync(() -> commit(client), callers))
+                .toList();
+        assertThat(outcomes).map(CompletableFuture::join).containsOnly("COMMITTED");
+    }
+
+    private static String commit(RestCoordinatorClient client) {
+        Deadline until = Deadline.in(TIMEOUT);
+        TransactionId id = client.begin(new BeginRequest(null, TIMEOUT.toString(), null, null, null), until);
+        return String.valueOf(client.commit(id, List.of(), until).outcome());
+    }
+
+    private static boolean hasRespondedWithNotFound(Server coordinator) {
+        return PlainHttp.status(
+                        coordinator.url() + "/actuator/metrics/http.server.requests?tag=status:404&tag=method:POST")
+                == 200;
+    }
+}
