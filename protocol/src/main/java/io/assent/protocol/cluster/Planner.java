@@ -8,6 +8,7 @@ import io.assent.protocol.state.GroupPlacement.Change;
 import io.assent.protocol.state.SlotRange;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,10 +54,15 @@ public final class Planner {
     private static Catalog planReplicas(Catalog catalog, Survey survey) {
         // A node receives one replica at a time, which bounds the snapshot traffic and its need for disk space.
         Set<String> receiving = new TreeSet<>();
+        // It also gives up one at a time. Otherwise all of its groups would change their leaders at the same moment.
+        Set<String> leaving = new TreeSet<>();
         for (GroupPlacement group : catalog.groups()) {
             Change change = group.change();
             if (change != null && change.adds()) {
                 receiving.add(change.node());
+            }
+            if (change != null || group.nodes().size() > group.target().size()) {
+                leaving.addAll(leavers(catalog, group));
             }
         }
         List<GroupPlacement> groups = new ArrayList<>(catalog.groups());
@@ -72,14 +78,21 @@ public final class Planner {
                 groups.set(number, new GroupPlacement(group.nodesAfterChange(), group.target(), null, false));
                 continue;
             }
-            Predicate<String> mayReceive = node -> hasRoom(survey, node, report) && receiving.add(node);
-            groups.set(
-                    number,
-                    nextChange(catalog, group, mayReceive)
-                            .map(group::withChange)
-                            .orElse(group));
+            List<String> leavers = leavers(catalog, group);
+            Predicate<String> mayReceive = node ->
+                    Collections.disjoint(leaving, leavers) && hasRoom(survey, node, report) && receiving.add(node);
+            Change next = nextChange(catalog, group, mayReceive).orElse(null);
+            if (next != null) {
+                groups.set(number, group.withChange(next));
+                leaving.addAll(leavers);
+            }
         }
         return catalog.withGroups(groups);
+    }
+
+    /** Returns the nodes that will give up their replica of a group. A lost node delays no repair. */
+    private static List<String> leavers(Catalog catalog, GroupPlacement group) {
+        return without(without(group.hosts(), group.target()), catalog.nodesIn(State.LOST));
     }
 
     /** Removes a lost replica first, because it counts towards the quorum. Otherwise adds before it removes (E1). */

@@ -75,6 +75,33 @@ class PlannerTest {
     }
 
     @Test
+    void aDrainedNodeGivesUpOneReplicaAtATime() {
+        Catalog draining = movingTwoGroupsOffFirstNode(State.DRAINING);
+
+        assertThat(Catalogs.steps(draining)).map(PlannerTest::changesInProgress).containsOnly(0L, 1L);
+        assertThat(settle(draining).groupsOn("n1")).isEmpty();
+    }
+
+    @Test
+    void theGroupsOfALostNodeAreRepairedInParallel() {
+        assertThat(Catalogs.steps(movingTwoGroupsOffFirstNode(State.LOST), "n1"))
+                .map(PlannerTest::changesInProgress)
+                .containsOnly(0L, 2L);
+    }
+
+    private static Catalog movingTwoGroupsOffFirstNode(State state) {
+        GroupPlacement group = GroupPlacement.on(List.of("n1", "n2", "n3"));
+        return cluster(5, 2, 3)
+                .withNode(node("n1").withState(state))
+                .withGroups(List.of(
+                        group.withTarget(List.of("n2", "n3", "n4")), group.withTarget(List.of("n2", "n3", "n5"))));
+    }
+
+    private static long changesInProgress(Catalog catalog) {
+        return catalog.groups().stream().filter(group -> group.change() != null).count();
+    }
+
+    @Test
     @Tag("E2")
     void nothingIsPlannedUntilEveryNodeHasAppliedTheCatalog() {
         Catalog later = GROWING.withNextEpoch();
