@@ -12,7 +12,9 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.h2.jdbcx.JdbcDataSource;
@@ -63,6 +65,24 @@ class ActionAutoConfigurationTest {
     static class GiftItem extends Item {
         public String greeting = "would be lost";
     }
+
+    static class Basket {
+        private final List<Item> items = new ArrayList<>();
+        public Set<String> coupons = new LinkedHashSet<>(List.of("z", "a"));
+        private String text = "";
+
+        public List<Item> getItems() {
+            return items;
+        }
+
+        public String getNote() {
+            return text;
+        }
+    }
+
+    static class Baskets extends Recording<Basket> {}
+
+    static class ItemLists extends Recording<List<Item>> {}
 
     static class Texts extends Recording<String> {}
 
@@ -128,6 +148,41 @@ class ActionAutoConfigurationTest {
                             .isThrownBy(() -> actions.run(context.getBean(Items.class), new GiftItem()))
                             .withMessageContaining("would be read back as");
                 });
+    }
+
+    @Test
+    void keepsFinalFieldsAndSets() {
+        Basket basket = new Basket();
+        basket.getItems().add(new Item());
+
+        disabled.withBean(Baskets.class).run(context -> {
+            Baskets baskets = context.getBean(Baskets.class);
+            transactions(TransactionDefinition.PROPAGATION_REQUIRED)
+                    .executeWithoutResult(
+                            status -> context.getBean(Actions.class).run(baskets, basket));
+
+            assertThat(baskets.calls)
+                    .usingRecursiveComparison()
+                    .ignoringCollectionOrder()
+                    .isEqualTo(List.of(List.of("confirm", basket)));
+        });
+    }
+
+    @Test
+    void rejectsArgumentsThatWouldLoseAPart() {
+        Basket basket = new Basket();
+        basket.getItems().add(new GiftItem());
+        basket.text = "has no setter";
+
+        disabled.withBean(Baskets.class).withBean(ItemLists.class).run(context -> {
+            Actions actions = context.getBean(Actions.class);
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> actions.run(context.getBean(Baskets.class), basket))
+                    .withMessageContaining("in the properties [items, note]");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> actions.run(context.getBean(ItemLists.class), basket.getItems()))
+                    .withMessageContaining("loses data");
+        });
     }
 
     @Test
