@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -124,6 +125,26 @@ abstract class FileContract {
         service.commit(() ->
                 files.update("contested", old -> (new String(old.orElseThrow(), UTF_8) + " second").getBytes(UTF_8)));
         assertThat(root.resolve("contested")).hasContent("first second");
+    }
+
+    @Test
+    void theFunctionOfAnUpdateWorksInTheBranch() {
+        Supplier<List<String>> rows = () ->
+                service.shop().queryForList("SELECT id FROM item WHERE id LIKE 'export%' ORDER BY id", String.class);
+        Runnable export = () -> service.work().shop(() -> {
+            service.shop().update("INSERT INTO item VALUES ('export-1')");
+            files.update("export", old -> {
+                service.shop().update("INSERT INTO item VALUES ('export-2')");
+                return String.join(",", rows.get()).getBytes(UTF_8);
+            });
+        });
+
+        service.abort(export);
+        assertThat(rows.get()).isEmpty();
+
+        service.commit(export);
+        assertThat(root.resolve("export")).hasContent("export-1,export-2");
+        service.shop().update("DELETE FROM item WHERE id LIKE 'export%'");
     }
 
     private void assertLocked(String path) {

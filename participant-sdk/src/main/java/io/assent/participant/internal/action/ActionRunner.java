@@ -22,7 +22,8 @@ public interface ActionRunner extends Actions {
      * Runs an action that holds a lock in the main participant's journal. If the try step throws an
      * {@link java.io.UncheckedIOException}, the transaction aborts even if the caller catches it.
      *
-     * @param reserve the try step, which runs instead of the handler's
+     * @param reserve the try step, which runs instead of the handler's. It may call the application's code, so it stays
+     *     in the caller's transaction
      */
     <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve);
 }

@@ -45,8 +45,7 @@ public final class JournaledActions implements ActionRunner {
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
         NamedHandler named = handlers.of(handler);
         String json = named.writeArgument(argument);
-        return (R) units.inWritingUnit(
-                named.name(), unit -> attempt(unit, named, json, null, id -> named.reserve(id, json)));
+        return (R) units.inWritingUnit(named.name(), unit -> reserveOutside(unit, named, json));
     }
 
     @Override
@@ -57,7 +56,7 @@ public final class JournaledActions implements ActionRunner {
             if (!unit.isInMainDatabase()) {
                 throw new IllegalTransactionStateException("The action \"" + named.name() + "\" cannot run in the"
                         + " branch of \"" + unit.participant() + "\", because its locks are in the service's main"
-                        + " database. Run it in a method that uses the main database, or between such methods.");
+                        + " database. Run it before or after the method that uses the other database.");
             }
             try {
                 return attempt(unit, named, json, lock, id -> named.reserveWith(id, () -> reserve.apply(id)));
@@ -76,8 +75,7 @@ public final class JournaledActions implements ActionRunner {
         NamedHandler named = handlers.of(handler);
         try {
             String json = named.writeArgument(argument);
-            units.inEachChangedBranch(
-                    named.name(), unit -> attempt(unit, named, json, null, id -> named.reserve(id, json)));
+            units.inEachChangedBranch(named.name(), unit -> reserveOutside(unit, named, json));
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();
             if (context != null) {
@@ -93,6 +91,10 @@ public final class JournaledActions implements ActionRunner {
     /** Returns whether this thread's changes belong to a transaction that the coordinators decide. */
     public boolean isInDistributedTransaction() {
         return units.isInDistributedTransaction();
+    }
+
+    private @Nullable Object reserveOutside(WritingUnit unit, NamedHandler handler, String argument) {
+        return attempt(unit, handler, argument, null, id -> unit.callOutside(() -> handler.reserve(id, argument)));
     }
 
     private @Nullable Object attempt(
@@ -112,7 +114,7 @@ public final class JournaledActions implements ActionRunner {
         } else {
             writeLockedIntent(journal, unit, intent, lock);
         }
-        Object result = unit.callOutside(() -> reserve.apply(intent.id()));
+        Object result = reserve.apply(intent.id());
         try {
             journal.writeResult(unit.access(), intent, handler.resultType().write(result));
         } catch (RuntimeException | Error e) {
