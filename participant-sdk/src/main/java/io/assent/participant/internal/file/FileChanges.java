@@ -96,10 +96,12 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
                 Files.move(deletes ? target : file, deletes ? file : target, StandardCopyOption.ATOMIC_MOVE);
             } catch (NoSuchFileException e) {
                 boolean unapplied = deletes
-                        ? Files.exists(parentOf(file)) && Files.notExists(file) && Files.notExists(parentOf(target))
+                        ? Files.exists(parentOf(file))
+                                && Files.notExists(file)
+                                && (Files.notExists(parentOf(target)) || Files.exists(target))
                         : Files.exists(file);
                 if (unapplied) {
-                    throw e; // The target's directory is missing. The change waits until it is restored.
+                    throw e; // A directory is missing, or was until a moment ago. The change is retried.
                 }
                 requireApplied(change, target, staged);
             }
