@@ -67,12 +67,14 @@ final class BranchBeans extends ParticipantBeans.Registrar {
     }
 
     private static ParticipantMessages messages(ParticipantBeans own) {
+        CommitGate gate = own.has(CommitGate.class) ? own.get(CommitGate.class) : CommitGate.OPEN;
+        own.get(Branches.class).delayCallbacksBy(gate);
         return new MessageHandler(
                 own.get(Branches.class),
                 own.get(Incarnations.class),
                 own.get(HorizonTracker.class),
                 own.shared(DirectVotes.class),
-                own.has(CommitGate.class) ? own.get(CommitGate.class) : CommitGate.OPEN);
+                gate);
     }
 
     private static ParticipantIdentity identity(ParticipantBeans own) {

@@ -7,6 +7,8 @@ import io.assent.protocol.message.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Acknowledges COMMIT only after all committed actions of the transaction have been confirmed (rule R6). Until then,
@@ -16,6 +18,8 @@ public final class ConfirmationGate implements CommitGate {
 
     /** Short, because the request that carries the COMMIT waits too. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(ConfirmationGate.class);
 
     private final ActionJournal journal;
     private final ActionWorker worker;
@@ -38,6 +42,15 @@ public final class ConfirmationGate implements CommitGate {
             return Optional.of(new Reply.Heuristic(transaction, acknowledgement.branch(), HeuristicKind.HAZARD));
         }
         return unconfirmed.isEmpty() ? Optional.of(acknowledgement) : Optional.empty();
+    }
+
+    @Override
+    public void await(TransactionId transaction) {
+        try {
+            KeyedTasks.await(worker.complete(unconfirmed(transaction)), MAX_WAIT);
+        } catch (RuntimeException e) {
+            LOG.warn("Callbacks may run before the actions are confirmed: transaction={}", transaction, e);
+        }
     }
 
     private List<PendingAction> unconfirmed(TransactionId transaction) {

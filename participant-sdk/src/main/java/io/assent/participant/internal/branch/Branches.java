@@ -44,6 +44,7 @@ public final class Branches implements AutoCloseable {
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
     private final RecentAborts recentAborts = new RecentAborts();
     private volatile boolean shuttingDown;
+    private volatile CommitGate commitGate = CommitGate.OPEN;
 
     /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
     private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
@@ -71,6 +72,11 @@ public final class Branches implements AutoCloseable {
         this.peers = peers;
         this.initialLookupDelay = initialLookupDelay;
         this.maxLookupDelay = maxLookupDelay;
+    }
+
+    /** Makes the callbacks of a branch wait at the gate, so that they see its changes to files and caches. */
+    public void delayCallbacksBy(CommitGate gate) {
+        commitGate = gate;
     }
 
     /** Returns the participant id. */
@@ -226,6 +232,7 @@ public final class Branches implements AutoCloseable {
         runningCallbacks.merge(transaction, 1, Integer::sum);
         callbackThreads.execute(() -> {
             try {
+                commitGate.await(transaction);
                 callbacks.run();
             } finally {
                 runningCallbacks.computeIfPresent(transaction, (id, count) -> count == 1 ? null : count - 1);

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.branch;
 
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Reply;
 import java.util.Optional;
 
@@ -16,4 +17,7 @@ public interface CommitGate {
      * @return the reply, or empty to make the coordinator retry the message
      */
     Optional<Reply> review(Reply.Acknowledged acknowledgement);
+
+    /** Waits briefly for the work that follows the commit of a branch. Never throws. */
+    default void await(TransactionId transaction) {}
 }
