@@ -14,6 +14,7 @@ import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -48,11 +49,18 @@ class TutorialIT {
         Tutorial tutorial = Tutorial.withPorts(
                 Map.of(8080, coordinator.url().getPort(), 8081, stockUrl.getPort(), 8082, shopUrl.getPort()));
         tutorial.writeFiles(directory);
+        writeTestOfAForgottenRelease();
 
         ExternalBuild build = ExternalBuild.in(directory);
         Path stockJar = build.buildJar(directory.resolve("stock"));
         assertTestsPassed(
-                directory.resolve("stock"), "StockTest", "StockFaultsTest", "TwoStocksTest", "StockLogicTest");
+                directory.resolve("stock"),
+                "StockTest",
+                "StockFaultsTest",
+                "ReservationTest",
+                "ForgottenReleaseTest",
+                "TwoStocksTest",
+                "StockLogicTest");
         Path shopJar = build.buildJar(directory.resolve("shop"));
         Server stock = start("stock", stockUrl, stockJar);
         Server shop = start("shop", shopUrl, shopJar);
@@ -66,6 +74,21 @@ class TutorialIT {
                         TutorialIT::assertOneOrderWasTaken,
                         aborted -> assertThat(aborted).endsWith("\n409\n"),
                         TutorialIT::assertOneOrderWasTaken);
+    }
+
+    /** Copies the page's test with a handler that releases nothing, and expects its last assertion to fail. */
+    private void writeTestOfAForgottenRelease() throws IOException {
+        Path original = directory.resolve("stock/src/test/java/com/example/stock/ReservationTest.java");
+        String release = "slots.remove(id);";
+        String check = "assertThat(courier.slots).isEmpty()";
+        assertThat(original).content().contains(release, check);
+        Files.writeString(
+                original.resolveSibling("ForgottenReleaseTest.java"),
+                Files.readString(original)
+                        .replace("ReservationTest", "ForgottenReleaseTest")
+                        .replace("mem:reservations", "mem:forgotten")
+                        .replace(release, "")
+                        .replace(check, "assertThatThrownBy(() -> " + check + ").hasMessageContaining(\"reserved\")"));
     }
 
     private static void assertTestsPassed(Path project, String... tests) {
