@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -89,6 +90,28 @@ final class Coordinators {
             leaders.put(group, base);
         }
         return known;
+    }
+
+    /** Records that a coordinator has served a request as the leader, unless another has been selected meanwhile. */
+    void confirmLeader(int group, URI coordinator) {
+        leaders.putIfAbsent(group, coordinator);
+    }
+
+    /**
+     * Selects the leader of a random group for transactions without a key. A leader begins them in its own groups, so
+     * the load would otherwise never reach new groups. One node at a time keeps this service's batches full.
+     */
+    void selectRandomLeader(ClusterView cluster) {
+        if (cluster.groups().size() > 1) {
+            String leader = cluster.groups()
+                    .get(ThreadLocalRandom.current().nextInt(cluster.groups().size()))
+                    .leader();
+            cluster.nodes().stream()
+                    .filter(node -> node.id().equals(leader))
+                    .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
+                    .filter(url -> !unreachable.contains(base(url)))
+                    .forEach(url -> recordLeader(ANY_GROUP, url));
+        }
     }
 
     private boolean isKnown(URI coordinator) {

@@ -32,6 +32,7 @@ final class IdLeases {
     private static final Duration EXPIRY_CHECK_INTERVAL = Duration.ofMillis(100);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
     private static final Duration PAUSE_AFTER_REJECTION = Duration.ofMinutes(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final Logger LOG = LoggerFactory.getLogger(IdLeases.class);
 
     /** The requests to the coordinators. */
@@ -44,6 +45,7 @@ final class IdLeases {
     private final Requests requests;
     private final LongSupplier clock;
     private final Map<BeginRequest, Kind> kinds = new ConcurrentHashMap<>();
+    private volatile boolean closed;
 
     /** Creates an instance whose clock returns nanoseconds. */
     IdLeases(Requests requests, LongSupplier clock) {
@@ -67,6 +69,22 @@ final class IdLeases {
             kind = kinds.computeIfAbsent(request, key -> new Kind(key, now));
         }
         return kind.take(now);
+    }
+
+    /** Stops leasing, and waits a limited time until the unused IDs have been released. */
+    void close() {
+        closed = true;
+        Deadline until = Deadline.in(CLOSE_TIMEOUT);
+        try {
+            for (Kind kind : kinds.values()) {
+                Thread thread = kind.thread;
+                if (thread != null) {
+                    thread.join(until.left());
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** One pool, and the thread that refills it and releases its expired IDs. The thread ends when the pool is empty. */
@@ -99,14 +117,15 @@ final class IdLeases {
         }
 
         private int shortfall(long now) {
-            return now - pausedUntil < 0 ? 0 : pool.shortfall();
+            return closed || now - pausedUntil < 0 ? 0 : pool.shortfall();
         }
 
         private void maintain() {
             try {
                 do {
                     refill();
-                    pool.removeExpired(clock.getAsLong()).forEach(this::release);
+                    pool.removeExpired(clock.getAsLong() + (closed ? LeaseRequest.DURATION.toNanos() : 0))
+                            .forEach(this::release);
                     LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
                 } while (!pool.isEmpty() || shortfall(clock.getAsLong()) > 0);
             } finally {

@@ -114,6 +114,11 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         leasesIds = enabled;
     }
 
+    /** Releases the unused leased IDs, which would otherwise time out and count as aborts. Spring calls this method. */
+    public void close() {
+        leases.close();
+    }
+
     @Override
     public TransactionId begin(BeginRequest request, Deadline until) {
         Optional<TransactionId> leased = leasesIds ? leases.take(request) : Optional.empty();
@@ -343,7 +348,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      * because a node can respond although the cluster has no leader.
      */
     public void refreshNodes() {
-        discovery.refresh().ifPresent(this::recordSettings);
+        discovery.refresh().ifPresent(this::follow);
     }
 
     /** Returns a warning if only discovered nodes responded to the last {@linkplain #refreshNodes refresh}. */
@@ -374,12 +379,13 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     private Response<ClusterView> clusterAt(URI coordinator) {
         Response<ClusterView> response = get(coordinator, "/v1/cluster", ClusterView.class);
-        recordSettings(response.body());
         coordinators.updatePublished(response.body().nodes());
+        follow(response.body());
         return response;
     }
 
-    private void recordSettings(ClusterView cluster) {
+    private void follow(ClusterView cluster) {
+        coordinators.selectRandomLeader(cluster);
         acceptsVotes = !"ignore".equals(cluster.handedOverVotes());
     }
 
@@ -420,7 +426,9 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     private void recordLeader(int group, URI responder, URI leader) {
-        if (!coordinators.recordLeader(group, leader) && coordinators.mayRefresh()) {
+        if (leader.equals(responder)) {
+            coordinators.confirmLeader(group, leader);
+        } else if (!coordinators.recordLeader(group, leader) && coordinators.mayRefresh()) {
             try {
                 clusterAt(responder);
                 coordinators.recordLeader(group, leader);

@@ -89,6 +89,17 @@ class IdLeasesTest implements IdLeases.Requests {
     }
 
     @Test
+    void closingReleasesTheUnusedIds() {
+        beginForASecond(ORDER, 200);
+        eventually().until(() -> !issued.isEmpty());
+
+        leases.close();
+
+        eventually().untilAsserted(() -> assertThat(released).isEqualTo(issued));
+        assertThat(leases.take(ORDER)).isEmpty();
+    }
+
+    @Test
     void aFailedLeaseIsNotRetriedAtOnceAndLeavesBeginsToTheCaller() {
         unsupported = true;
         beginForASecond(ORDER, 200);

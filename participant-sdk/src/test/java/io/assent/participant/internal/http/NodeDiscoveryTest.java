@@ -49,6 +49,32 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
+    void transactionsWithoutAKeyReachTheLeaderOfANewGroup() {
+        for (StubCoordinator node : List.of(coordinator, second)) {
+            node.onBegin(json(201, view("ACTIVE", null))
+                    .withHeader(Headers.LEADER, node.url().toString()));
+        }
+        client.begin(BEGIN, later());
+        ClusterView grown = new ClusterView(
+                List.of(
+                        new ClusterView.Node("n1", coordinator.url().toString(), "UP", null),
+                        new ClusterView.Node("n2", second.url().toString(), "UP", null)),
+                List.of(
+                        new ClusterView.Group(0, null, "n1", 1, List.of()),
+                        new ClusterView.Group(1, null, "n2", 1, List.of())),
+                "accept");
+        coordinator.server().stubFor(get("/v1/cluster").willReturn(json(200, grown)));
+
+        for (int refresh = 0; refresh < 64 && second.asked().isEmpty(); refresh++) {
+            client.refreshNodes();
+            client.begin(BEGIN, later());
+        }
+        client.begin(BEGIN, later());
+
+        assertThat(second.asked()).containsExactly("begin", "begin");
+    }
+
+    @Test
     void discoveredNodesReplaceTheConfiguredOnesWithOneWarning(CapturedOutput output) {
         lists(coordinator, coordinator.url(), second.url());
         client.refreshNodes();
