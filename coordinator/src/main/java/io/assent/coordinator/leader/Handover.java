@@ -5,9 +5,12 @@ import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.coordinator.Step;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +20,10 @@ import org.slf4j.LoggerFactory;
  * <p>A new term aborts every transaction that is not in the log (U1). The leader therefore holds new begin requests,
  * waits for its transactions to finish, passes the remaining ones on through the log, and only then transfers
  * leadership. If the transfer fails, the leader serves the held requests itself.
+ *
+ * <p>A slow transaction must not pause the whole group. Unless the node is stopping, the leader serves requests again
+ * while it waits for such a transaction, and then retries. It stops doing so after the drain timeout, because under a
+ * load of slow transactions no attempt would succeed.
  *
  * <p>Confined to the group's event loop.
  */
@@ -37,6 +44,9 @@ final class Handover {
     /** The same for a node that keeps running. It is short, because no transaction of the group begins meanwhile. */
     private static final long TRANSFER_GRACE_MILLIS = 200;
 
+    /** How long an attempt that can be postponed holds begin requests, and the least time between two attempts. */
+    private static final long ATTEMPT_MILLIS = 400;
+
     private static final long PASS_ON_TIMEOUT_MILLIS = 2_000;
     private static final long CHECK_INTERVAL_MILLIS = 5;
     private static final long RENEWAL_RETRY_MILLIS = 60_000;
@@ -47,6 +57,8 @@ final class Handover {
         SERVING,
         /** Begin requests are held while the open transactions finish. */
         DRAINING,
+        /** Begin requests are served while slow transactions finish. */
+        POSTPONED,
         /** The records of the transactions that are passed on have not all been applied. */
         PASSING_ON,
         /** The log is transferring leadership. */
@@ -61,10 +73,15 @@ final class Handover {
     private final Consumer<Request.Begin> begin;
     private final List<Request.Begin> held = new ArrayList<>();
     private final List<TransactionId> unlogged = new ArrayList<>();
+
+    /** The transactions that have postponed this handover, each with the time at which the wait for it ends. */
+    private final Map<TransactionId, Long> slow = new HashMap<>();
+
     private Stage stage = Stage.SERVING;
     private Predicate<String> eligible = any -> true;
     private boolean stopping;
     private boolean exhaustionLogged;
+    private long startedAt;
     private long stageSince;
     private long nextCheckAt;
     private long nextRenewalAt;
@@ -115,7 +132,9 @@ final class Handover {
 
     private void start(Predicate<String> replicas, String reason) {
         eligible = replicas;
-        if (stage == Stage.SERVING) {
+        if (stage == Stage.SERVING || stage == Stage.POSTPONED && stopping) {
+            startedAt = context.now();
+            slow.clear();
             LOG.info(
                     "Holding new transactions until the open ones have finished: group={} reason={} open={}",
                     context.group(),
@@ -135,7 +154,7 @@ final class Handover {
 
     /** Returns whether a transaction may begin now. Otherwise this class responds to the request, now or later. */
     boolean admits(Request.Begin request) {
-        if (stage == Stage.SERVING) {
+        if (stage == Stage.SERVING || stage == Stage.POSTPONED) {
             return hasSequenceFor(request);
         }
         if (stage == Stage.STOPPED || held.size() >= MAX_HELD) {
@@ -169,6 +188,7 @@ final class Handover {
     boolean redirects(TransactionTable.Entry entry, Request.OfTransaction request) {
         return stage != Stage.SERVING
                 && stage != Stage.DRAINING
+                && stage != Stage.POSTPONED
                 && !(request instanceof Request.Abort || request instanceof Request.Release)
                 && isIdleAndTransferable(entry.role());
     }
@@ -187,7 +207,9 @@ final class Handover {
 
     /** Returns the time at which {@link #runDueTasks} must be called next. */
     long nextCheckAt() {
-        return stage == Stage.DRAINING || stage == Stage.PASSING_ON ? nextCheckAt : Long.MAX_VALUE;
+        return stage == Stage.DRAINING || stage == Stage.POSTPONED || stage == Stage.PASSING_ON
+                ? nextCheckAt
+                : Long.MAX_VALUE;
     }
 
     /** Advances the handover, and starts one if the term has used half of its sequence numbers. */
@@ -199,8 +221,13 @@ final class Handover {
         if (now < nextCheckAt()) {
             return;
         }
-        if (stage == Stage.DRAINING && isDrained(now - stageSince)) {
-            persistOpenTransactions();
+        if (stage == Stage.POSTPONED
+                && now - stageSince >= ATTEMPT_MILLIS
+                && unfinished(now).noneMatch(slow::containsKey)) {
+            enter(Stage.DRAINING);
+        }
+        if (stage == Stage.DRAINING) {
+            drain(now);
         }
         if (stage == Stage.PASSING_ON) {
             unlogged.removeIf(id -> !table.contains(id) || context.log().state().open(id) != null);
@@ -211,15 +238,33 @@ final class Handover {
         nextCheckAt = now + CHECK_INTERVAL_MILLIS;
     }
 
-    private boolean isDrained(long elapsed) {
-        if (table.size() == 0
-                || elapsed >= context.settings().limits().drainTimeout().toMillis()) {
-            return true;
+    private void drain(long now) {
+        long elapsed = now - stageSince;
+        long timeout = context.settings().limits().drainTimeout().toMillis();
+        long grace = stopping ? SHUTDOWN_GRACE_MILLIS : TRANSFER_GRACE_MILLIS;
+        if (elapsed >= timeout
+                || awaited(now).findAny().isEmpty()
+                || elapsed >= grace && unfinished(now).findAny().isEmpty()) {
+            persistOpenTransactions();
+        } else if (!stopping && elapsed >= ATTEMPT_MILLIS && stageSince - startedAt < timeout) {
+            unfinished(now).toList().forEach(id -> slow.putIfAbsent(id, stageSince + timeout));
+            LOG.info("Accepting new transactions until the slow ones have finished: group={}", context.group());
+            serveHeld(Stage.POSTPONED);
         }
-        return elapsed >= (stopping ? SHUTDOWN_GRACE_MILLIS : TRANSFER_GRACE_MILLIS)
-                && table.entries().stream()
-                        .map(TransactionTable.Entry::role)
-                        .allMatch(role -> role.outcome() != null || isIdleAndTransferable(role));
+    }
+
+    /** Returns the open transactions, except those for which the leader has already waited for the drain timeout. */
+    private Stream<CoordinatorRole> awaited(long now) {
+        return table.entries().stream()
+                .map(TransactionTable.Entry::role)
+                .filter(role -> now < slow.getOrDefault(role.id(), Long.MAX_VALUE));
+    }
+
+    /** Returns the awaited transactions that a transfer would abort or interrupt. */
+    private Stream<TransactionId> unfinished(long now) {
+        return awaited(now)
+                .filter(role -> role.outcome() == null && !isIdleAndTransferable(role))
+                .map(CoordinatorRole::id);
     }
 
     private void persistOpenTransactions() {
@@ -274,7 +319,11 @@ final class Handover {
             return;
         }
         LOG.info("Leadership was not transferred, accepting new transactions again: group={}", context.group());
-        enter(Stage.SERVING);
+        serveHeld(Stage.SERVING);
+    }
+
+    private void serveHeld(Stage next) {
+        enter(next);
         List<Request.Begin> waiting = List.copyOf(held);
         held.clear();
         waiting.stream().filter(request -> !request.response().isDone()).forEach(begin);

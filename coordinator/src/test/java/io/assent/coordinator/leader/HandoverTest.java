@@ -152,6 +152,53 @@ class HandoverTest {
     }
 
     @Test
+    void aSlowTransactionPostponesTheTransferWithoutHoldingTheOthers() {
+        TransactionId slow = begin(Protocol.PAXOS_COMMIT);
+        transfer();
+        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+
+        settle(Duration.ofMillis(400));
+        assertThat(commitWithoutBranches(shown(held).id())).isEqualTo(Outcome.COMMITTED);
+        settle(GRACE);
+        assertThat(commitWithoutBranches(stage.begin())).isEqualTo(Outcome.COMMITTED);
+        assertThat(stage.log.handOvers).isZero();
+
+        assertThat(commitWithoutBranches(slow)).isEqualTo(Outcome.COMMITTED);
+        assertThat(stage.log.handOvers).isOne();
+    }
+
+    @Test
+    void aLoadOfSlowTransactionsIsHeldAfterTheTimeoutAndNoneIsAbandoned() {
+        TransactionId first = begin(Protocol.PAXOS_COMMIT);
+        transfer();
+        settle(DRAIN_TIMEOUT.minus(GRACE));
+        TransactionId second = begin(Protocol.PAXOS_COMMIT);
+        settle(GRACE);
+
+        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        settle(GRACE);
+        assertThat(held).isNotDone();
+        assertThat(commitWithoutBranches(first)).isEqualTo(Outcome.COMMITTED);
+        assertThat(stage.log.handOvers).isZero();
+
+        assertThat(commitWithoutBranches(second)).isEqualTo(Outcome.COMMITTED);
+        assertThat(stage.log.handOvers).isOne();
+    }
+
+    @Test
+    void aShutdownEndsAPostponement() {
+        begin(Protocol.PAXOS_COMMIT);
+        transfer();
+        settle(GRACE);
+
+        stage.leader.handover().stop();
+        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        settle(GRACE);
+
+        assertThat(held).isNotDone();
+    }
+
+    @Test
     @Tag("L9")
     void theNextLeaderNeverCommitsWithoutABranchThatWasEnlistedEarlier() {
         TransactionId id = stage.begin();
