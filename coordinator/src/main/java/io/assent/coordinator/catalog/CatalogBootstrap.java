@@ -72,6 +72,9 @@ public final class CatalogBootstrap {
         boolean empty = stored == null && !hasLogs;
         boolean joins = empty && layout.joinedThrough() != null;
         Catalog catalog = newer(joins ? awaitResponses() : ask()).orElse(null);
+        if (catalog != null && joins && layout.isAlone()) {
+            requireOwnId(catalog);
+        }
         if (catalog != null && (catalog.isStored() || joins)) {
             layout.adopt(catalog);
         }
@@ -96,6 +99,19 @@ public final class CatalogBootstrap {
 
     private String self() {
         return layout.self().id();
+    }
+
+    /** A new node with a member's ID would be taken for that member after a loss of data, and could evict it. */
+    private void requireOwnId(Catalog catalog) {
+        if (catalog.node(self())
+                .filter(listed -> !Objects.equals(listed.raft(), layout.self().raft()))
+                .isPresent()) {
+            throw new StartupRefusedException(
+                    "The cluster already has a node " + self() + ", whose Raft address is not "
+                            + layout.self().raft() + ".",
+                    "Set assent.node.id to a new ID. If this node replaces " + self()
+                            + ", configure that node's Raft address.");
+        }
     }
 
     private void checkAndStore(@Nullable Catalog stored, boolean empty) {

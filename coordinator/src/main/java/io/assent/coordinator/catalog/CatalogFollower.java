@@ -104,9 +104,7 @@ final class CatalogFollower {
      */
     boolean apply() throws IOException {
         if (displaced) {
-            throw new StartupRefusedException(
-                    "This node has started as a new single-node cluster, but a running cluster lists it as a member.",
-                    "If a volume is not mounted, mount it. Otherwise empty the data directory, and start this node with assent.cluster.join set to the URL of another node.");
+            throw StartupRefusedException.secondCluster();
         }
         logs.of(0).map(log -> log.state().cluster().catalog()).ifPresent(this::offer);
         Catalog catalog = Objects.requireNonNull(latest.get());

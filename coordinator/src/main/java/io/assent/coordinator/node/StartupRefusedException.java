@@ -41,6 +41,14 @@ public final class StartupRefusedException extends RuntimeException {
                         + JOIN_ANEW);
     }
 
+    /** Creates an exception for the first node of a grown cluster that has started without its data. */
+    public static StartupRefusedException secondCluster() {
+        return new StartupRefusedException(
+                "This node has started as a new single-node cluster, but a running cluster lists it as a member.",
+                "If a volume is not mounted, mount it. Otherwise empty the data directory, and start this node with"
+                        + " assent.cluster.join set to the URL of another node.");
+    }
+
     /** Returns the action that an operator should take. */
     public String action() {
         return action;

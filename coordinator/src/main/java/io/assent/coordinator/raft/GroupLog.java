@@ -450,6 +450,12 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     }
 
     @Override
+    public void onOtherLeader() {
+        onNotLeader();
+        node.failIfStandalone();
+    }
+
+    @Override
     public void onApplyFailed(TermIndex position, Throwable cause) {
         node.fail(
                 "Entry " + position + " of the log of group " + group.number() + " cannot be applied by this version.",

@@ -87,6 +87,11 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         /** Called when this replica is not the leader. */
         void onNotLeader();
 
+        /** Called when this replica learns that another one is the leader. */
+        default void onOtherLeader() {
+            onNotLeader();
+        }
+
         /** Called when an entry cannot be applied. */
         void onApplyFailed(TermIndex position, Throwable cause);
 
@@ -331,7 +336,7 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId newLeader) {
         if (!self.getPeerId().equals(newLeader)) {
-            hooks.onNotLeader();
+            hooks.onOtherLeader();
         }
     }
 

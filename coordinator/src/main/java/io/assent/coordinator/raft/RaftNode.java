@@ -451,4 +451,12 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         groups.values().forEach(group -> group.setAccepting(false));
         processEnd.because(reason, cause);
     }
+
+    /** A node that has never had peers hears from another leader only if it has lost the data of a larger cluster. */
+    void failIfStandalone() {
+        if (topology.epoch() == 0 && topology.peers().size() == 1) {
+            StartupRefusedException refusal = StartupRefusedException.secondCluster();
+            fail(refusal.getMessage() + " " + refusal.action(), null);
+        }
+    }
 }

@@ -115,7 +115,8 @@ public final class ClusterRequests {
      * @param force whether to accept a node that does not respond, and that may still have replicas
      */
     public static Catalog remove(Catalog catalog, String id, boolean force, Survey survey) {
-        ClusterNode node = catalog.node(id).orElse(null);
+        // Before the first change, an unknown ID cannot be the retry of a removal.
+        ClusterNode node = catalog.isStored() ? catalog.node(id).orElse(null) : listed(catalog, id);
         if (node == null || node.state() == State.LOST) {
             return catalog;
         }

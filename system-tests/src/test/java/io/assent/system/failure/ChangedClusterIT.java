@@ -70,6 +70,28 @@ class ChangedClusterIT {
         shrinksTo("n4", "n1", "n2");
     }
 
+    /** With a complete log, the leader can replicate to the empty node before the planner reaches it. */
+    @Test
+    void aMemberIsNotDisplacedByANodeWithItsId() throws IOException {
+        nodes = new ChangingCluster(directory, TestJars.coordinator().program());
+        Server first = nodes.start("n1", nodes.addressesOf("n1"));
+        nodes.awaitReady();
+        nodes.addKeys(10);
+        assertRejected("DELETE", NODES + "n7", "n7");
+        try (ChangingCluster other = new ChangingCluster(
+                Files.createDirectory(directory.resolve("other")),
+                TestJars.coordinator().program())) {
+            List<String> arguments = new ArrayList<>(other.addressesOf("n1"));
+            arguments.add("--assent.cluster.join=" + first.url());
+            Server twin = other.start("n1", arguments);
+            assertThat(twin.awaitExit(Timeouts.CONDITION)).as(twin::logTail).isTrue();
+            assertThat(twin.logTail()).contains("Set assent.node.id to a new ID");
+        }
+
+        nodes.join("n2", "n3");
+        rejoinsAfterLosingItsData("n1");
+    }
+
     @Test
     void aNewClusterSpreadsItsReplicasOverZonesWithoutARequest() {
         Map<String, String> zones = Map.of("n1", "a", "n2", "b", "n3", "c", "n4", "c");
