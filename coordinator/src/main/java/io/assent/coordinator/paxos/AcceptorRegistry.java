@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Manages the list of acceptors that the log records for each term.
@@ -44,6 +45,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
     private final Acceptors acceptors;
     private final List<WaitingRequest> waiting = new ArrayList<>();
     private long discoveryStartedAt;
+    private boolean renewalLogged;
 
     /** The last list that was needed but does not include this node's acceptor, or null. */
     private @Nullable AcceptorList listExcludingSelf;
@@ -221,10 +223,12 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
             // A term's acceptors are fixed (Q2). With one of them permanently lost, another failure could block it.
             discover(result -> result.filter(discovered -> !discovered.equals(list))
                     .ifPresent(discovered -> {
-                        LOG.info(
-                                "Transferring leadership so that the next term uses the acceptors {} instead of {}",
-                                replicasOf(discovered),
-                                replicasOf(list));
+                        LOG.atLevel(renewalLogged ? Level.DEBUG : Level.INFO)
+                                .log(
+                                        "Transferring leadership so that the next term uses the acceptors {} instead of {}",
+                                        replicasOf(discovered),
+                                        replicasOf(list));
+                        renewalLogged = true;
                         leader.handOver(successors(list, discovered));
                     }));
         }

@@ -335,6 +335,7 @@ final class Membership {
         return RatisCall.failureOf(submitters, () -> server.setConfigurationAsync(request))
                 .whenComplete((failure, unexpected) -> changing.remove(group))
                 .thenApply(failure -> toChangeResult(group, from, to, failure))
+                .copy() // The result is logged even if it arrives after the timeout.
                 .completeOnTimeout(toMembers(from, CHANGE_IN_PROGRESS), CHANGE_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
