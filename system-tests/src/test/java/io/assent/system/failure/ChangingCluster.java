@@ -39,7 +39,7 @@ final class ChangingCluster implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** A change consists of many steps, each of which may wait for a restart. */
-    private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(10);
 
     private final Path directory;
     private final List<String> program;
@@ -109,11 +109,14 @@ final class ChangingCluster implements AutoCloseable {
 
     /** Defines a node without starting it. An earlier process of the node is stopped. */
     Server define(String id, List<String> nodeProgram, List<String> arguments) {
-        members.stream().filter(node -> node.name().equals(id)).forEach(this::stop);
+        List<Server> earlier =
+                members.stream().filter(node -> node.name().equals(id)).toList();
+        earlier.forEach(Server::close);
         List<String> all = new ArrayList<>(arguments);
         all.addAll(List.of("--assent.node.id=" + id, "--assent.node.data-dir=" + dataOf(id)));
         Server node = Server.springBoot(id, urlOf(id), nodeProgram, all, directory);
         members.add(node);
+        members.removeAll(earlier); // Last, so that a running load never sees an empty list.
         created.add(node);
         return node;
     }
@@ -135,11 +138,6 @@ final class ChangingCluster implements AutoCloseable {
         all.add("--assent.cluster.join=" + through.url());
         all.addAll(List.of(arguments));
         return start(id, all);
-    }
-
-    void stop(Server node) {
-        members.remove(node);
-        node.close();
     }
 
     void kill(Server node) {

@@ -132,7 +132,7 @@ final class EdgeCaseLoad implements Runnable {
 
     /** Returns the coordinators' URLs in rotation, because one of them may be down. */
     private String nextCoordinatorUrl() {
-        List<Server> coordinators = cluster.coordinators();
+        List<Server> coordinators = List.copyOf(cluster.coordinators());
         return coordinators.get(coordinatorIndex++ % coordinators.size()).url().toString();
     }
 
