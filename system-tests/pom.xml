@@ -52,7 +52,20 @@
                     <artifactId>assent-demo-runner</artifactId>
                     <scope>test</scope>
                 </dependency>
-                <!-- The tests start the executable jar. This dependency only orders the build. -->
+                <!-- The tests start the executable jars. These two dependencies only order the build. -->
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-sample-checkout</artifactId>
+                    <version>${project.version}</version>
+                    <type>pom</type>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>*</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
                 <dependency>
                     <groupId>io.assent</groupId>
                     <artifactId>assent-coordinator</artifactId>
@@ -110,25 +123,12 @@
             </dependencies>
         </profile>
         <profile>
-            <!-- The system tests use the jars of these modules. The dependencies only order the build. -->
+            <!-- The system tests use the jar of this module. The dependency only orders the build. -->
             <id>system</id>
             <dependencies>
                 <dependency>
                     <groupId>io.assent</groupId>
                     <artifactId>assent-test</artifactId>
-                    <version>${project.version}</version>
-                    <type>pom</type>
-                    <exclusions>
-                        <exclusion>
-                            <groupId>*</groupId>
-                            <artifactId>*</artifactId>
-                        </exclusion>
-                    </exclusions>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>io.assent</groupId>
-                    <artifactId>assent-sample-checkout</artifactId>
                     <version>${project.version}</version>
                     <type>pom</type>
                     <exclusions>
