@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.LayoutView;
@@ -87,9 +88,22 @@ class ScalingIT {
     private Path points;
     private ClusterWorkload workload;
     private boolean repeatingKey;
+    private boolean killsAll;
 
     @Test
     void moneyIsConservedAndKeysKeepTheirTransactions() throws Exception {
+        changeUnderLoad();
+    }
+
+    /** The source, the target and the planner all lose their memory, whichever of them has executed the step. */
+    @Test
+    @FullTierTest
+    void theSameHoldsIfEveryNodeIsKilledAfterEachStep() throws Exception {
+        killsAll = true;
+        changeUnderLoad();
+    }
+
+    private void changeUnderLoad() throws Exception {
         sample.print("Kills during changes of the cluster", kills);
         points = Files.createDirectories(directory.resolve("crash-points"));
         List<String> program = TestJars.coordinator()
@@ -160,8 +174,13 @@ class ScalingIT {
                 node.kill();
             }
             if (!node.isAlive()) {
-                assertThat(node.exitStatus()).as(node::logTail).isEqualTo(KILLED);
-                node.start();
+                List<Server> victims = killsAll ? nodes.members() : List.of(node);
+                victims.forEach(Server::kill);
+                assertThat(victims)
+                        .allSatisfy(victim -> assertThat(victim.exitStatus())
+                                .as(victim::logTail)
+                                .isEqualTo(KILLED));
+                victims.forEach(Server::start);
             }
         }
         if (!repeatingKey) {

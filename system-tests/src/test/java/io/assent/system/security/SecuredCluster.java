@@ -74,7 +74,7 @@ final class SecuredCluster implements AutoCloseable {
 
     void start() {
         for (String node : NODES) {
-            coordinators.add(start(node, TestJars.coordinator(), coordinatorArguments(node)));
+            coordinators.add(start(node, TestJars.coordinator(), coordinatorArguments(node, NODES)));
         }
         for (String bank : List.of("bank-a", "bank-b")) {
             banks.add(start(bank, TestJars.bank(), bankArguments(bank)));
@@ -84,6 +84,21 @@ final class SecuredCluster implements AutoCloseable {
         }
     }
 
+    /** Starts another coordinator, and waits until it has joined. */
+    void join(String node) throws IOException {
+        authority.issue(node);
+        urls.put(node, URI.create("https://127.0.0.1:" + Ports.free()));
+        raftPorts.put(node, Ports.free());
+        List<String> arguments = coordinatorArguments(node, List.of());
+        arguments.addAll(List.of(
+                "--assent.node.url=" + urls.get(node),
+                "--assent.node.raft=127.0.0.1:" + raftPorts.get(node),
+                "--assent.cluster.join=" + coordinators.getFirst().url()));
+        Server server = start(node, TestJars.coordinator(), arguments);
+        coordinators.add(server);
+        server.awaitReady(Timeouts.CONDITION, () -> isReady(server));
+    }
+
     private Server start(String name, ExtractedJar jar, List<String> own) {
         List<String> arguments = new ArrayList<>(own);
         arguments.addAll(authority.bundleArguments(name));
@@ -91,7 +106,7 @@ final class SecuredCluster implements AutoCloseable {
         return servers.start(name, urls.get(name), jar.program(), arguments);
     }
 
-    private List<String> coordinatorArguments(String node) {
+    private List<String> coordinatorArguments(String node, List<String> listed) {
         List<String> arguments = new ArrayList<>(List.of(
                 "--assent.node.id=" + node,
                 "--assent.node.data-dir=" + directory.resolve(node),
@@ -103,9 +118,9 @@ final class SecuredCluster implements AutoCloseable {
                 "--assent.security.participant-secret-file=" + secrets.file(PARTICIPANTS),
                 "--assent.security.participant-hosts.bank-b="
                         + urls.get("bank-b").getAuthority()));
-        for (int i = 0; i < NODES.size(); i++) {
+        for (int i = 0; i < listed.size(); i++) {
             String prefix = "--assent.cluster.nodes[" + i + "].";
-            String id = NODES.get(i);
+            String id = listed.get(i);
             arguments.addAll(List.of(
                     prefix + "id=" + id,
                     prefix + "url=" + urls.get(id),
