@@ -17,6 +17,7 @@ import io.assent.benchmarks.stage.TransferStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,7 @@ public final class LoadGenerator {
 
     private boolean run(Stage stage, Settings settings, Machine machine) throws IOException {
         long begin = System.nanoTime();
+        Duration stealBefore = machine.stealTime();
         Path directory = Files.createTempDirectory("assent-benchmarks");
         Report report = new Report(System.out, System.err);
         reports.add(report);
@@ -77,8 +79,10 @@ public final class LoadGenerator {
         } catch (IllegalStateException | IllegalArgumentException | IOException e) {
             System.err.println(e.getMessage());
         }
+        long steal = 100 * machine.stealTime().minus(stealBefore).toNanos() / (System.nanoTime() - begin);
         report.paragraph("Measured with `" + line.command(stage) + "` in "
-                + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s, " + conditions + ".");
+                + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s, " + conditions + "."
+                + (steal == 0 ? "" : " CPU steal time was " + steal + "%."));
         report.printTargets();
         Report.writeAll(reports, settings.figures());
         Path document = settings.write();

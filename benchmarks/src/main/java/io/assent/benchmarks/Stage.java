@@ -65,7 +65,8 @@ enum Stage {
     /** Returns the options whose defaults differ from those of the other stages. */
     Map<String, String> defaults() {
         return switch (this) {
-            case PEERS -> Map.of("warm-up", "30s", "ramp", "1s", "window", "4s");
+            // Code that runs once per batch takes minutes to reach the optimizing compiler.
+            case PEERS -> Map.of("warm-up", "100s", "ramp", "1s", "window", "4s");
             // The JIT compilers of two banks and a coordinator compete with the load.
             case TRANSFERS, ACTIONS -> Map.of("nodes", "1", "warm-up", "150s", "ramp", "1s", "window", "6s");
             case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");

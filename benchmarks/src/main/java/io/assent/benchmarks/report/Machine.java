@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -16,6 +17,8 @@ public final class Machine {
 
     private static final int FORCED_APPENDS = 200;
     private static final int BLOCK = 4 * 1024;
+    private static final Duration TICK = Duration.ofMillis(10);
+    private static final int STEAL_COLUMN = 8;
 
     /** Is read before the generator is pinned to one core. */
     private final int cores = Runtime.getRuntime().availableProcessors();
@@ -32,6 +35,17 @@ public final class Machine {
                 + ") with JDK " + Runtime.version().feature()
                 + (baselineCompiler ? " without its optimizing compiler" : "") + " and a median `fsync` of "
                 + fsync(data);
+    }
+
+    /** Returns the time per core for which a hypervisor has withheld the CPU since boot, or zero if it is unknown. */
+    public Duration stealTime() {
+        try {
+            String[] ticks =
+                    Files.readAllLines(Path.of("/proc/stat")).getFirst().split("\\s+", -1);
+            return TICK.multipliedBy(Long.parseLong(ticks[STEAL_COLUMN])).dividedBy(cores);
+        } catch (IOException e) {
+            return Duration.ZERO;
+        }
     }
 
     private static String commit() {
