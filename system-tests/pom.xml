@@ -52,6 +52,17 @@
                     <artifactId>assent-demo-runner</artifactId>
                     <scope>test</scope>
                 </dependency>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-test</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <!-- An optional dependency of the SDK that its public signatures refer to. -->
+                <dependency>
+                    <groupId>io.micrometer</groupId>
+                    <artifactId>context-propagation</artifactId>
+                    <scope>test</scope>
+                </dependency>
                 <!-- The tests start the executable jars. These two dependencies only order the build. -->
                 <dependency>
                     <groupId>io.assent</groupId>
@@ -118,25 +129,6 @@
                 <dependency>
                     <groupId>com.marcnuri.helm-java</groupId>
                     <artifactId>helm-java</artifactId>
-                    <scope>test</scope>
-                </dependency>
-            </dependencies>
-        </profile>
-        <profile>
-            <!-- The system tests use the jar of this module. The dependency only orders the build. -->
-            <id>system</id>
-            <dependencies>
-                <dependency>
-                    <groupId>io.assent</groupId>
-                    <artifactId>assent-test</artifactId>
-                    <version>${project.version}</version>
-                    <type>pom</type>
-                    <exclusions>
-                        <exclusion>
-                            <groupId>*</groupId>
-                            <artifactId>*</artifactId>
-                        </exclusion>
-                    </exclusions>
                     <scope>test</scope>
                 </dependency>
             </dependencies>

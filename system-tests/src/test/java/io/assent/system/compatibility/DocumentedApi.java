@@ -2,6 +2,7 @@ package io.assent.system.compatibility;
 
 import io.assent.protocol.MarkdownCode;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -10,10 +11,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 
-/** Derives the public Java API of a release from its documentation and its jars. */
+/**
+ * Derives the public Java API of a release: every public type in the packages for applications. For an
+ * {@linkplain Release#isEarly early} release, only the types that its documentation names count.
+ */
 final class DocumentedApi {
 
     /**
@@ -27,7 +34,8 @@ final class DocumentedApi {
             "io.assent.participant.file",
             "io.assent.participant.initiator",
             "io.assent.protocol",
-            "io.assent.protocol.api");
+            "io.assent.protocol.api",
+            "io.assent.test");
 
     /** Types that the documentation describes by their values instead of their names. */
     private static final Set<String> IMPLIED = Set.of("Headers");
@@ -39,21 +47,42 @@ final class DocumentedApi {
 
     private DocumentedApi() {}
 
-    /** Returns the {@link Signatures} of the documented types and of the types in their signatures. */
+    /** Returns the {@link Signatures} of the release's API types and of the types in their signatures. */
     static List<String> of(Release release) throws IOException {
+        URL[] classPath = {
+            release.bank().jar().toUri().toURL(),
+            release.checkout().resolve("test-support/target/classes").toUri().toURL()
+        };
+        // The parent supplies the libraries that the bank lacks, such as those of assent-test.
+        try (URLClassLoader libraries = new FilteredClassLoader("io.assent");
+                URLClassLoader loader = new URLClassLoader(classPath, libraries)) {
+            Set<String> names = release.isEarly() ? documentedNames(release) : compiledNames(release);
+            List<Class<?>> roots = PACKAGES.stream()
+                    .flatMap(owner -> names.stream().map(name -> owner + "." + name))
+                    .filter(name -> loader.findResource(name.replace('.', '/') + ".class") != null)
+                    .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
+                    .filter(type -> Modifier.isPublic(type.getNestHost().getModifiers()))
+                    .toList();
+            return List.copyOf(Signatures.of(Signatures.closure(roots)));
+        }
+    }
+
+    private static Set<String> documentedNames(Release release) throws IOException {
         Set<String> names = new TreeSet<>(IMPLIED);
         names.addAll(USED_BY_BANK);
         for (Path page : pages(release.checkout())) {
             MarkdownCode.find(TYPE_NAME, Files.readString(page)).forEach(names::add);
         }
-        URL[] classPath = {release.bank().jar().toUri().toURL()};
-        try (URLClassLoader loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
-            List<Class<?>> roots = PACKAGES.stream()
-                    .flatMap(owner -> names.stream().map(name -> owner + "." + name))
-                    .filter(name -> ClassUtils.isPresent(name, loader))
-                    .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
-                    .toList();
-            return List.copyOf(Signatures.of(Signatures.closure(roots)));
+        return names;
+    }
+
+    /** Returns the unqualified names of all classes of the release, including nested ones. */
+    private static Set<String> compiledNames(Release release) throws IOException {
+        try (Stream<Path> files = Files.walk(release.checkout())) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.endsWith(".class"))
+                    .map(StringUtils::stripFilenameExtension)
+                    .collect(Collectors.toSet());
         }
     }
 

@@ -6,9 +6,11 @@ import io.assent.system.Maven;
 import io.assent.system.TestJars;
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,6 +40,19 @@ public record Release(String commit) {
         }
     }
 
+    static Stream<Release> early() throws IOException {
+        return all().stream().filter(Release::isEarly);
+    }
+
+    static Stream<Release> later() throws IOException {
+        return all().stream().filter(release -> !release.isEarly());
+    }
+
+    /** Returns whether this is one of the first two releases, which have no cluster versions, leases or test kit. */
+    public boolean isEarly() {
+        return List.of("92eda31", "79a2395").contains(commit);
+    }
+
     /** Returns the file of the release's public Java signatures. */
     Path signaturesFile() {
         return RECORDS.resolve(commit + ".api");
@@ -48,15 +63,19 @@ public record Release(String commit) {
         return RECORDS.resolve(commit + ".txt");
     }
 
-    /** Returns the release's source tree, built. */
+    /** Returns the release's source tree, built. The test JVMs share it, and the first to get the lock builds it. */
     Path checkout() throws IOException {
         Path checkout = BUILDS.resolve(commit);
         Path marker = checkout.resolve("built");
-        if (!Files.exists(marker)) {
-            FileSystemUtils.deleteRecursively(checkout);
-            export(Files.createDirectories(checkout));
-            build(checkout);
-            Files.createFile(marker);
+        Path lockFile = Files.createDirectories(BUILDS).resolve(commit + ".lock");
+        try (FileChannel lock = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            lock.lock();
+            if (!Files.exists(marker)) {
+                FileSystemUtils.deleteRecursively(checkout);
+                export(Files.createDirectories(checkout));
+                build(checkout);
+                Files.createFile(marker);
+            }
         }
         return checkout;
     }
@@ -75,7 +94,7 @@ public record Release(String commit) {
         }
     }
 
-    private static void build(Path checkout) throws IOException {
+    private void build(Path checkout) throws IOException {
         Path pom = checkout.resolve("pom.xml");
         Files.writeString(pom, ANALYSIS.matcher(Files.readString(pom)).replaceAll(""));
         // The first release needs its test jars to exist, which rules out -Dmaven.test.skip. Empty ones will do.
@@ -88,7 +107,7 @@ public record Release(String commit) {
                         "-Dmaven.repo.local=" + Maven.localRepository(),
                         "-DskipTests",
                         "-Dmaven.source.skip",
-                        "--projects=coordinator,sample-bank",
+                        "--projects=coordinator,sample-bank" + (isEarly() ? "" : ",test-support"),
                         "--also-make",
                         "package")
                 .in(checkout)

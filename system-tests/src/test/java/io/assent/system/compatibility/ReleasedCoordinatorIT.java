@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The current SDK works with the coordinator of each release, which does not know its newer requests. */
+/** The current SDK works with the coordinator of each release, which may not know its newer requests. */
 @FullTierTest
 class ReleasedCoordinatorIT {
 
@@ -37,7 +37,7 @@ class ReleasedCoordinatorIT {
 
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#all")
-    void aBusyInitiatorCommitsWithoutLeases(Release release) throws IOException {
+    void busyInitiatorCommitsWhetherOrNotTheReleaseGrantsLeases(Release release) throws IOException {
         try (ServerGroup servers = new ServerGroup(directory);
                 ExecutorService callers = Executors.newFixedThreadPool(CALLERS)) {
             Server coordinator = servers.startCoordinator(
@@ -47,13 +47,13 @@ class ReleasedCoordinatorIT {
 
             Polling.until("the SDK has requested a lease", Timeouts.CONDITION, () -> {
                 commitMany(client, callers);
-                return hasRespondedWithNotFound(coordinator);
+                return hasRespondedToPost(coordinator, release.isEarly() ? "status:404" : "uri:/v1/leases");
             });
             commitMany(client, callers);
 
             assertThat(PlainHttp.post(coordinator.url() + "/v1/leases", "{\"count\":2}")
                             .statusCode())
-                    .isEqualTo(404);
+                    .isEqualTo(release.isEarly() ? 404 : 200);
         }
     }
 
@@ -70,9 +70,8 @@ class ReleasedCoordinatorIT {
         return String.valueOf(client.commit(id, List.of(), until).outcome());
     }
 
-    private static boolean hasRespondedWithNotFound(Server coordinator) {
-        return PlainHttp.status(
-                        coordinator.url() + "/actuator/metrics/http.server.requests?tag=status:404&tag=method:POST")
+    private static boolean hasRespondedToPost(Server coordinator, String tag) {
+        return PlainHttp.status(coordinator.url() + "/actuator/metrics/http.server.requests?tag=method:POST&tag=" + tag)
                 == 200;
     }
 }

@@ -73,7 +73,7 @@ class RollingUpgradeIT {
 
     @FullTierTest
     @ParameterizedTest
-    @MethodSource("io.assent.system.compatibility.Release#all")
+    @MethodSource("io.assent.system.compatibility.Release#early")
     void threeNodesAreUpgradedUnderLoad(Release release) throws IOException {
         startCluster(release, 3);
         int last = cluster.leader(0);
@@ -100,6 +100,26 @@ class RollingUpgradeIT {
         cluster.lead(second);
         load.verify();
         System.out.println("Upgraded from " + release + " with " + load);
+    }
+
+    @FullTierTest
+    @ParameterizedTest
+    @MethodSource("io.assent.system.compatibility.Release#later")
+    void keepsOutcomesThroughUpgradeAndRollbackAtClusterVersion2(Release release) throws IOException {
+        startCluster(release, 3);
+        cluster.awaitVersion(0, 2);
+
+        for (List<String> program : List.of(current, released)) {
+            // The first node to be replaced installs a snapshot that the other program wrote.
+            cluster.lead(2);
+            stopUntilSnapshotIsNeeded(0, 2);
+            cluster.start(0, program);
+            cluster.awaitLog(0, INSTALLED_BY_CURRENT);
+            cluster.replace(1, program);
+            cluster.replace(2, program);
+            load.awaitCommits();
+            load.verify();
+        }
     }
 
     /** Has the release open data that this build wrote, receive its snapshot, and then serve every key and outcome. */

@@ -52,6 +52,11 @@ class UpgradedGrowthIT {
                         nodes.start(id, size == 1 ? nodes.addressesOf(id) : nodes.listing(first));
                         nodes.awaitReady();
                     }
+                    if (release.isEarly()) {
+                        assertThat(nodes.send("PATCH", "/v1/cluster", "{\"groups\":2}")
+                                        .body())
+                                .contains("requires version 2");
+                    }
                     grow(nodes, size);
                     ClusterWorkload.ALL_PROTOCOLS.forEach(workload::awaitTransferUnder);
                 });
@@ -62,7 +67,6 @@ class UpgradedGrowthIT {
     }
 
     private static void grow(ChangingCluster nodes, int size) {
-        assertThat(nodes.send("PATCH", "/v1/cluster", "{\"groups\":2}").body()).contains("requires version 2");
         nodes.raiseVersion();
         if (size == 1) {
             nodes.join("n2", "n3");
