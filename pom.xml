@@ -527,6 +527,10 @@
                 <surefire.reportNameSuffix>full</surefire.reportNameSuffix>
                 <excludedGroups/>
                 <test.timeoutSeconds>14400</test.timeoutSeconds>
+                <maven.source.skip>true</maven.source.skip>
+                <checkstyle.skip>true</checkstyle.skip>
+                <spotless.check.skip>true</spotless.check.skip>
+                <exec.skip>true</exec.skip>
             </properties>
             <build>
                 <pluginManagement>
