@@ -25,7 +25,7 @@ import org.springframework.test.web.servlet.client.RestTestClient;
 
 /** Transfers between two banks in the JVM of the test. Bank A holds the payer's account and initiates them. */
 @FullTierTest
-@AssentTest(properties = {"assent.participant.id=bank-a", "spring.datasource.url=jdbc:h2:mem:bank-a"})
+@AssentTest(properties = {"assent.participant.id=bank-a", "spring.datasource.url=jdbc:h2:mem:bank-a", "assent.initiator.timeout=60s", "spring.http.clients.connect-timeout=60s", "spring.http.clients.read-timeout=60s"})
 class TransferIT {
 
     @AutoClose

@@ -3,7 +3,6 @@ package io.assent.system;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
-import java.time.Duration;
 import java.util.Map;
 import org.springframework.http.MediaType;
 import org.springframework.web.client.RestClient;
@@ -12,7 +11,7 @@ import org.springframework.web.client.RestClient;
 public final class BankRequests {
 
     private static final RestClient HTTP =
-            ClusterClient.restClient(Duration.ofSeconds(40)).build();
+            ClusterClient.restClient(Timeouts.REQUEST).build();
 
     private BankRequests() {}
 

@@ -11,7 +11,7 @@ import java.time.Duration;
 public final class PlainHttp {
 
     private static final HttpClient CLIENT =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
+            HttpClient.newBuilder().connectTimeout(Timeouts.REQUEST).build();
 
     private PlainHttp() {}
 

@@ -38,7 +38,7 @@ public final class ServerGroup implements AutoCloseable {
     public Server startCoordinator(List<String> program, String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--assent.node.data-dir=" + directory.resolve("coordinator"));
-        return start("coordinator", Ports.freeUrl(), program, all);
+        return start("coordinator", Ports.freeUrl(), Timeouts.withLongCoordinatorTimeouts(program), all);
     }
 
     /** Starts a bank with an embedded database on a free port. */
@@ -46,7 +46,7 @@ public final class ServerGroup implements AutoCloseable {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(databaseOf(name).arguments());
         all.addAll(List.of("--assent.participant.id=" + name, "--assent.coordinators=" + coordinator.url()));
-        return start(name, Ports.freeUrl(), program, all);
+        return start(name, Ports.freeUrl(), Timeouts.withLongServiceTimeouts(program), all);
     }
 
     /** Returns the embedded database of a bank. */

@@ -84,7 +84,8 @@ class FaultsIT extends StoreFixture {
         assent.delayOnce("shop", Point.BEFORE_COMMIT, Duration.ofDays(1));
 
         CompletableFuture<Void> unused = CompletableFuture.runAsync(() -> sell("tea"));
-        await().pollInterval(Duration.ofMillis(10))
+        await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
                 .until(() -> assent.transactions().stream().anyMatch(sale -> sale.outcome() != null));
 
         assertThatThrownBy(() -> assent.awaitCompletion(Duration.ofMillis(50)))

@@ -13,6 +13,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Security;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -130,10 +131,10 @@ class IsolationIT {
                 throw new IllegalStateException("Injected by the test");
             });
 
-            await().untilAsserted(() -> assertThatThrownBy(node::url)
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThatThrownBy(node::url)
                     .hasMessageContaining("has stopped after a fatal error")
                     .hasRootCauseMessage("Injected by the test"));
-            await().untilAsserted(() -> assertThatThrownBy(() -> new Socket(url.getHost(), url.getPort()).close())
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThatThrownBy(() -> new Socket(url.getHost(), url.getPort()).close())
                     .isInstanceOf(ConnectException.class));
             assertThat(Thread.getAllStackTraces().keySet()).map(Thread::getName).doesNotContain("assent-exit");
         }

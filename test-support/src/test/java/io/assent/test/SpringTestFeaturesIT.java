@@ -3,6 +3,7 @@ package io.assent.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.timeout;
 import static org.mockito.Mockito.verify;
 
 import io.assent.participant.TransactionAbortedException;
@@ -82,6 +83,8 @@ class SpringTestFeaturesIT extends StoreFixture {
 
             sell("tea");
 
+            // Until the callback has started, the open branch would cause the same failure.
+            verify(mail, timeout(60_000)).send("tea");
             assertThatThrownBy(() -> assent.awaitCompletion(Duration.ofMillis(100)))
                     .hasMessageContaining("running its callbacks");
             mailServer.countDown();

@@ -65,10 +65,15 @@ public final class ClosedLoop implements AutoCloseable {
 
     /** Measures a window that starts now. */
     public Measured window(Duration time, Probe probe) {
+        return measureDuring(() -> Polling.pause(time), probe);
+    }
+
+    /** Measures a window that starts now and ends when the given action returns. */
+    Measured measureDuring(Runnable awaitEnd, Probe probe) {
         Map<String, Double> before = probe.read(true);
         tally = new Tally();
         long begin = System.nanoTime();
-        Polling.pause(time);
+        awaitEnd.run();
         Tally counted = tally;
         tally = new Tally();
         long nanos = System.nanoTime() - begin;

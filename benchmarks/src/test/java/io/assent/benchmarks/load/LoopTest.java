@@ -2,6 +2,7 @@ package io.assent.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.launcher.Polling;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -67,13 +68,19 @@ class LoopTest {
         Measured measured;
         try (ClosedLoop loop = new ClosedLoop(workload, 3, (attempt, at) -> ended.incrementAndGet())) {
             await(all);
-            measured = loop.window(SHORT, beginning -> Map.of("figure", beginning ? 1.0 : 4.0));
+            // Each caller may still report one attempt from before the window, so a fourth lies within it.
+            measured = loop.measureDuring(() -> awaitIncrease(ended, 4), beginning -> Map.of("figure", beginning ? 1.0 : 4.0));
         }
 
         assertThat(most).hasValue(3);
         assertThat(inside).hasValue(0);
         assertThat(measured.tally().committed()).isPositive().isLessThanOrEqualTo(ended.get());
         assertThat(measured.change("figure")).isEqualTo(3);
+    }
+
+    private static void awaitIncrease(AtomicLong attempts, int increase) {
+        long target = attempts.get() + increase;
+        Polling.until("more attempts have ended", Duration.ofMinutes(1), () -> attempts.get() >= target);
     }
 
     private static void await(CountDownLatch latch) {

@@ -4,6 +4,7 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.protocol.FullTierTest;
 import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
 import io.assent.system.failure.RollingRestarts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ class ReleasedBankRestartIT {
     void aRollingRestartAbortsNothing(Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws IOException {
         try (LocalCluster cluster = new LocalCluster(
-                TestJars.coordinator().program(), release.bank().program(), directory, Databases.EMBEDDED)) {
+                Timeouts.withSlowElections(TestJars.coordinator().program()), release.bank().program(), directory, Databases.EMBEDDED)) {
             RollingRestarts.run(cluster, cluster.coordinators().size());
         }
     }

@@ -1,8 +1,10 @@
 package io.assent.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
@@ -12,11 +14,12 @@ import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -72,8 +75,14 @@ class ReleasedSecurityIT {
         transferUnderEveryProtocol(firstShared, signed);
         // The unlisted bank rejects the COMMIT. It has voted early, and learns the outcome from a lookup.
         transfer(signed, secondShared, Protocol.TWO_PHASE);
-        assertThat(Files.readString(coordinator.log()))
-                .containsPattern(secondShared.url() + ".*list its host in assent.security.participant-secret-hosts");
+        Pattern remedy =
+                Pattern.compile(secondShared.url() + ".*list its host in assent.security.participant-secret-hosts");
+        Polling.within(Timeouts.CONDITION, () -> remedy.matcher(coordinatorLog()).find());
+        assertThat(coordinatorLog()).containsPattern(remedy);
+    }
+
+    private String coordinatorLog() {
+        return contentOf(coordinator.log().toFile(), StandardCharsets.UTF_8);
     }
 
     private static String clientSecret(String bank) {

@@ -47,7 +47,7 @@ final class StoredDataCluster implements AutoCloseable {
     private final ParticipantProxy proxy;
     private final Server coordinator;
     private final Server bank;
-    private final ClusterClient client = new ClusterClient(Duration.ofSeconds(10));
+    private final ClusterClient client = new ClusterClient(Timeouts.REQUEST);
     private final RestClient http =
             ClusterClient.restClient(Duration.ofSeconds(40)).build();
     private final RestClient propagating;
@@ -83,7 +83,7 @@ final class StoredDataCluster implements AutoCloseable {
         List<URI> coordinators = List.of(coordinatorUrl);
         propagating = ClusterClient.propagating(Duration.ofSeconds(40), coordinators);
         template = new DistributedTransactionTemplate(new DistributedTransactions(
-                new RestCoordinatorClient(coordinators, null, Duration.ofSeconds(2), Duration.ofSeconds(20)),
+                new RestCoordinatorClient(coordinators, null, Timeouts.REQUEST, Timeouts.REQUEST),
                 LocalBranches.NONE,
                 Duration.ofSeconds(90),
                 "stored"));

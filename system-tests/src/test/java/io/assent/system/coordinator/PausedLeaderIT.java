@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -28,6 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PausedLeaderIT {
 
     private static final int NODES = 3;
+
+    /** Limits a commit request that may remain pending. */
+    private static final Duration OLD_LEADER_WAIT = Duration.ofSeconds(5);
 
     @TempDir
     Path directory;
@@ -55,7 +59,7 @@ class PausedLeaderIT {
             properties.add("--assent.node.id=n" + i);
             properties.add("--assent.node.data-dir=" + directory.resolve("data-n" + i));
             nodes.add(servers.start(
-                    "n" + i, URI.create(urls.get(i)), TestJars.coordinator().program(), properties));
+                    "n" + i, URI.create(urls.get(i)), Timeouts.withSlowElections(TestJars.coordinator().program()), properties));
         }
         servers.awaitReady();
     }
@@ -69,7 +73,7 @@ class PausedLeaderIT {
         int newLeader = awaitLeaderOtherThan(oldLeader, witness);
 
         String committed = begin(urls.get(witness));
-        assertThat(commit(urls.get(newLeader), committed).statusCode()).isEqualTo(200);
+        assertThat(commit(urls.get(newLeader), committed, Timeouts.REQUEST).statusCode()).isEqualTo(200);
         assertThat(stringField(
                         "code", read(urls.get(witness), open, "linearizable").body()))
                 .isEqualTo("COORDINATOR_LOST");
@@ -80,7 +84,7 @@ class PausedLeaderIT {
             assertNotStale(read(urls.get(oldLeader), open, consistency), "ABORTED");
             assertNotStale(read(urls.get(oldLeader), committed, consistency), "COMMITTED");
         }
-        HttpResponse<String> tooLate = commit(urls.get(oldLeader), open);
+        HttpResponse<String> tooLate = commit(urls.get(oldLeader), open, OLD_LEADER_WAIT);
         assertThat(tooLate.statusCode()).as(tooLate.body()).isIn(202, 409, 503);
 
         Polling.until("the old leader reports the abort", Timeouts.CONDITION, () -> isAborted(oldLeader, open));
@@ -102,7 +106,7 @@ class PausedLeaderIT {
 
     private boolean isAborted(int node, String id) {
         try {
-            HttpResponse<String> response = commit(urls.get(node), id);
+            HttpResponse<String> response = commit(urls.get(node), id, OLD_LEADER_WAIT);
             return response.statusCode() == 409
                     && response.body().contains("transaction-aborted")
                     && outcome(node, id, "linearizable").equals("ABORTED");
@@ -156,8 +160,8 @@ class PausedLeaderIT {
         return ids.getLast();
     }
 
-    private HttpResponse<String> commit(String url, String id) throws IOException {
-        return PlainHttp.post(url + "/v1/transactions/" + id + "/commit", "{\"branches\":[],\"wait\":\"PT5S\"}");
+    private HttpResponse<String> commit(String url, String id, Duration wait) throws IOException {
+        return PlainHttp.post(url + "/v1/transactions/" + id + "/commit", "{\"branches\":[],\"wait\":\"" + wait + "\"}");
     }
 
     private HttpResponse<String> read(String url, String id, String consistency) throws IOException {

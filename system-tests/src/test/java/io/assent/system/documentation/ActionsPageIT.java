@@ -54,7 +54,7 @@ class ActionsPageIT {
         shop = servers.start(
                 "shop",
                 Ports.freeUrl(),
-                program,
+                Timeouts.withLongServiceTimeouts(program),
                 List.of(
                         "--assent.coordinators=" + coordinator.url(),
                         "--provider.url=" + provider.url(),

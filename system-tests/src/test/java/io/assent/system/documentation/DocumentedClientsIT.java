@@ -93,9 +93,10 @@ class DocumentedClientsIT {
         String id = begin();
         reserve(id);
         assertThat(sendMessage(id, "PREPARE", 1, 1, "stock")).contains("YES");
-        PlainHttp.post(coordinator + "/v1/transactions/" + id + "/abort", "{}");
 
+        // The kill comes first, so that only the restarted participant can learn the outcome.
         participant.kill();
+        PlainHttp.post(coordinator + "/v1/transactions/" + id + "/abort", "{}");
         participant.start();
 
         Polling.until("the stock is free again", Timeouts.CONDITION, () -> freeStock() == 100);

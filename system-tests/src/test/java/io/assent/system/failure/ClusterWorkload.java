@@ -149,8 +149,10 @@ final class ClusterWorkload {
 
     /** Opens the accounts at both banks. An account that an earlier test has opened keeps its balance. */
     void openAccounts() {
+        // Unlike the queries, these requests are not retried, and a bank that has just started responds slowly.
+        ClusterClient setup = new ClusterClient(Timeouts.REQUEST);
         for (Server bank : cluster.banks()) {
-            accounts().forEach(account -> client.openAccount(bank, account, OPENING_BALANCE));
+            accounts().forEach(account -> setup.openAccount(bank, account, OPENING_BALANCE));
         }
     }
 

@@ -21,9 +21,7 @@ import java.util.List;
 record CrashableCluster(LocalCluster cluster, Path points) implements AutoCloseable {
 
     /** Keeps another node from becoming leader, and completing the old leader's work, while a test kills all nodes. */
-    static final String[] SLOW_ELECTIONS = {
-        "-Dassent.raft.election.timeout-min=4s", "-Dassent.raft.election.timeout-max=6s"
-    };
+    static final String[] SLOW_ELECTIONS = Timeouts.SLOW_ELECTIONS.toArray(String[]::new);
 
     /** Creates a cluster that is not started yet. The coordinators get the additional JVM options. */
     static CrashableCluster create(Path directory, String... options) throws IOException {

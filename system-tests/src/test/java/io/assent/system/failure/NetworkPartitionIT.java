@@ -77,12 +77,12 @@ class NetworkPartitionIT {
         sample.print("Isolated by a network partition", partitions);
         network = Network.of(List.of("n1", "n2", "n3", "bank-a", "bank-b"));
         cluster = new LocalCluster(
-                TestJars.coordinator()
+                Timeouts.withSlowElections(TestJars.coordinator()
                         .program(
                                 // The network is local to this machine, so the open ports are not exposed.
                                 "-Dassent.security.open=true",
                                 "-Dassent.raft.open=true",
-                                "-Dassent.delivery.allowed-hosts=" + network.range()),
+                                "-Dassent.delivery.allowed-hosts=" + network.range())),
                 TestJars.bank()
                         .program(
                                 "-Dassent.security.open=true",

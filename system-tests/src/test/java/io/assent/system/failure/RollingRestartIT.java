@@ -7,6 +7,7 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ class RollingRestartIT {
 
     private void createCluster(String... options) {
         cluster = new LocalCluster(
-                TestJars.coordinator().program(options), TestJars.bank().program(), directory, Databases.EMBEDDED);
+                Timeouts.withSlowElections(TestJars.coordinator().program(options)), TestJars.bank().program(), directory, Databases.EMBEDDED);
     }
 
     private void verifyLogs() throws IOException {

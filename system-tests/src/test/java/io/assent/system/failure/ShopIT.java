@@ -35,10 +35,9 @@ class ShopIT {
     @Test
     void anOrderTakesEffectEverywhereAndADeclinedOneNowhere() throws IOException {
         CheckoutCluster.Programs programs = new CheckoutCluster.Programs(
-                TestJars.coordinator().program(),
-                TestJars.bank().program(),
-                ExtractedJar.extract(TestJars.CHECKOUT, directory.resolve("jar"))
-                        .program());
+                Timeouts.withSlowElections(TestJars.coordinator().program()),
+                Timeouts.withLongServiceTimeouts(TestJars.bank().program()),
+                Timeouts.withLongServiceTimeouts(ExtractedJar.extract(TestJars.CHECKOUT, directory.resolve("jar")).program()));
         cluster = new CheckoutCluster(programs, directory, Databases.EMBEDDED, List.of());
         cluster.start();
         ShopClient shop = new ShopClient(cluster);

@@ -2,7 +2,6 @@ package io.assent.system.security;
 
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.system.ExtractedJar;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -74,10 +73,10 @@ final class SecuredCluster implements AutoCloseable {
 
     void start() {
         for (String node : NODES) {
-            coordinators.add(start(node, TestJars.coordinator(), coordinatorArguments(node, NODES)));
+            coordinators.add(start(node, coordinatorProgram(), coordinatorArguments(node, NODES)));
         }
         for (String bank : List.of("bank-a", "bank-b")) {
-            banks.add(start(bank, TestJars.bank(), bankArguments(bank)));
+            banks.add(start(bank, Timeouts.withLongServiceTimeouts(TestJars.bank().program()), bankArguments(bank)));
         }
         for (Server server : all()) {
             server.awaitReady(Timeouts.CONDITION, () -> isReady(server));
@@ -94,25 +93,27 @@ final class SecuredCluster implements AutoCloseable {
                 "--assent.node.url=" + urls.get(node),
                 "--assent.node.raft=127.0.0.1:" + raftPorts.get(node),
                 "--assent.cluster.join=" + coordinators.getFirst().url()));
-        Server server = start(node, TestJars.coordinator(), arguments);
+        Server server = start(node, coordinatorProgram(), arguments);
         coordinators.add(server);
         server.awaitReady(Timeouts.CONDITION, () -> isReady(server));
     }
 
-    private Server start(String name, ExtractedJar jar, List<String> own) {
+    /** An election on a busy machine would abort transfers for a reason that these tests are not about. */
+    private static List<String> coordinatorProgram() {
+        return Timeouts.withSlowElections(TestJars.coordinator().program());
+    }
+
+    private Server start(String name, List<String> program, List<String> own) {
         List<String> arguments = new ArrayList<>(own);
         arguments.addAll(authority.bundleArguments(name));
         arguments.add("--server.ssl.bundle=own");
-        return servers.start(name, urls.get(name), jar.program(), arguments);
+        return servers.start(name, urls.get(name), program, arguments);
     }
 
     private List<String> coordinatorArguments(String node, List<String> listed) {
         List<String> arguments = new ArrayList<>(List.of(
                 "--assent.node.id=" + node,
                 "--assent.node.data-dir=" + directory.resolve(node),
-                // An election on a busy machine would abort transfers for a reason that these tests are not about.
-                "--assent.raft.election.timeout-min=3s",
-                "--assent.raft.election.timeout-max=6s",
                 "--assent.raft.ssl-bundle=own",
                 "--assent.delivery.ssl-bundle=own",
                 "--assent.security.participant-secret-file=" + secrets.file(PARTICIPANTS),
