@@ -6,7 +6,7 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
-/** Checks the architecture rules. */
+/** Tests that the benchmarks follow the project's architecture rules and measure coordinators from outside. */
 @AnalyzeClasses(packages = "io.assent.benchmarks")
 class ArchitectureTest {
 
@@ -14,9 +14,9 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule LOAD_KNOWS_THE_WIRE_ONLY = HouseRules.arrow(
+    static final ArchRule LOAD_GENERATORS_USE_ONLY_THE_REST_API = HouseRules.arrow(
             "io.assent.benchmarks.load..",
-            "what is measured is what any client sees",
+            "the load must reach a coordinator as any client would",
             "io.assent.benchmarks.participant",
             "io.assent.benchmarks.process",
             "io.assent.launcher",
@@ -25,7 +25,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule COORDINATORS_ARE_MEASURED_FROM_OUTSIDE = HouseRules.arrow(
             "io.assent.benchmarks..",
-            "what is measured is the program that people run; only its store is filled directly",
+            "the benchmarks measure the shipped program; only its store is filled directly",
             "io.assent.coordinator.store",
             "io.assent.launcher",
             "io.assent.protocol..",

@@ -10,10 +10,11 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests the parsing of the benchmark runner's stages and options. */
 class CommandLineTest {
 
     @Test
-    void without_a_stage_the_targets_are_measured() {
+    void runsTheStagesThatHaveTargetsByDefault() {
         CommandLine line = CommandLine.parse();
 
         assertThat(line.stages().keySet())
@@ -23,7 +24,7 @@ class CommandLineTest {
     }
 
     @Test
-    void stages_run_in_the_given_order_with_their_own_defaults() {
+    void stagesRunInTheGivenOrderWithTheirOwnDefaults() {
         CommandLine line = CommandLine.parse("scaling", "transfers", "failover");
 
         assertThat(line.stages().keySet()).containsExactly(Stage.SCALING, Stage.TRANSFERS, Stage.FAILOVER);
@@ -33,7 +34,7 @@ class CommandLineTest {
     }
 
     @Test
-    void the_performance_page_has_markers_for_each_stage() {
+    void thePerformancePageHasAMarkerForEachStage() {
         assertThat(Path.of("../docs/internals/performance.md"))
                 .content()
                 .contains(Stream.of(Stage.values())
@@ -42,7 +43,7 @@ class CommandLineTest {
     }
 
     @Test
-    void databases_is_another_name_for_transfers() {
+    void acceptsDatabasesAsAnAliasOfTheTransfersStage() {
         CommandLine line = CommandLine.parse("databases", "--engines=postgres", "--nodes=3");
 
         assertThat(line.stages()).containsOnlyKeys(Stage.TRANSFERS);
@@ -51,7 +52,7 @@ class CommandLineTest {
     }
 
     @Test
-    void an_option_overrides_quick_which_overrides_the_defaults_of_a_stage() {
+    void explicitOptionsOverrideQuickModeWhichOverridesStageDefaults() {
         CommandLine line = CommandLine.parse("growth", "--quick", "--window=7s", "--write=page.md");
 
         assertThat(line.common().window()).isEqualTo(Duration.ofSeconds(7));
@@ -63,7 +64,7 @@ class CommandLineTest {
     }
 
     @Test
-    void a_list_is_separated_by_commas() {
+    void splitsAListOptionAtCommas() {
         assertThat(CommandLine.parse("scaling", "--jvm=-Xmx2g,-XX:+UseParallelGC")
                         .common()
                         .jvm())
@@ -71,7 +72,7 @@ class CommandLineTest {
     }
 
     @Test
-    void a_removed_stage_or_option_names_its_replacement() {
+    void rejectsARemovedStageOrOptionAndNamesItsReplacement() {
         assertThatThrownBy(() -> CommandLine.parse("kill"))
                 .hasMessage("The stage \"kill\" has been removed. Use \"failover\".");
         assertThatThrownBy(() -> CommandLine.parse("micro", "Codec", "-f", "1")).hasMessageContaining("peers");
@@ -80,7 +81,7 @@ class CommandLineTest {
     }
 
     @Test
-    void an_invalid_argument_is_named() {
+    void rejectsAnInvalidArgumentAndNamesItInTheError() {
         assertThatThrownBy(() -> CommandLine.parse("everything")).hasMessageContainingAll("everything", "peers");
         assertThatThrownBy(() -> CommandLine.parse("--windows=3s")).hasMessageContaining("windows");
         assertThatThrownBy(() -> CommandLine.parse("--nodes=0")).hasMessageContaining("--nodes");

@@ -6,7 +6,10 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
-/** Also covers the launcher, which has no dependency on the house rules so that it builds beside the protocol module. */
+/**
+ * Tests that the demo and the launcher follow the project's architecture rules. The launcher is checked here, so that
+ * its own build need not wait for the module that defines the rules.
+ */
 @AnalyzeClasses(packages = {"io.assent.demo", "io.assent.launcher"})
 class ArchitectureTest {
 
@@ -14,6 +17,6 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule DEMO_IS_AN_ORDINARY_USER =
+    static final ArchRule DEMO_USES_NO_INTERNAL_CLASSES =
             HouseRules.usesNoInternals("the demo observes the system as a user would");
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Verifies that the scripts report invalid options before they build, create or start anything. */
+/** Tests that the scripts report invalid options before they build, create or start anything. */
 class DemoScriptTest {
 
     @TempDir

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests how child processes are started, killed and diagnosed, using real JVMs that run {@link IdleProgram}. */
 class ChildProcessTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests how an external command reports its output, its failure and a timeout. */
 class CommandTest {
 
     @Test
@@ -27,7 +28,7 @@ class CommandTest {
     }
 
     @Test
-    void aMissingProgramIsNamed() {
+    void aMissingProgramIsNamedInTheFailureMessage() {
         assertThat(Command.isInstalled("no-such-command-here")).isFalse();
         assertThat(Command.of("no-such-command-here").outputIfFailed())
                 .hasValueSatisfying(reason -> assertThat(reason).contains("no-such-command-here"));

@@ -23,7 +23,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.MediaType;
 import org.springframework.test.web.servlet.client.RestTestClient;
 
-/** Transfers between two banks in the JVM of the test. Bank A holds the payer's account and initiates them. */
+/**
+ * Tests that a transfer changes both banks or neither. The banks run in the JVM of the test. Bank A holds the payer's
+ * account and initiates the transfers.
+ */
 @FullTierTest
 @AssentTest(properties = {"assent.participant.id=bank-a", "spring.datasource.url=jdbc:h2:mem:bank-a", "assent.initiator.timeout=60s", "spring.http.clients.connect-timeout=60s", "spring.http.clients.read-timeout=60s"})
 class TransferIT {

@@ -6,6 +6,7 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
+/** Tests that the sample bank follows the project's architecture rules and uses only Assent's public API. */
 @AnalyzeClasses(packages = "io.assent.bank")
 class ArchitectureTest {
 
@@ -13,6 +14,6 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule BANK_IS_AN_ORDINARY_USER =
-            HouseRules.usesNoInternals("the sample shows what a user writes, and a user needs nothing from inside");
+    static final ArchRule BANK_USES_NO_INTERNAL_CLASSES =
+            HouseRules.usesNoInternals("the sample shows that an application needs only the public API");
 }

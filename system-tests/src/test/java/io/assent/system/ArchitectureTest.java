@@ -5,6 +5,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import io.assent.protocol.HouseRules;
 
+/** Tests that the system tests follow the project's architecture rules. */
 @AnalyzeClasses(packages = "io.assent.system")
 class ArchitectureTest {
 

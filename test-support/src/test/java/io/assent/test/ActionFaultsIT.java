@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.transaction.HeuristicCompletionException;
 
-/** The faults around an action's handler, and the wait for its calls. */
+/** Tests that {@link AssentTestKit} injects faults into the calls of an action handler, and waits for those calls. */
 @SystemTest
 class ActionFaultsIT extends StoreFixture {
 
@@ -25,7 +25,7 @@ class ActionFaultsIT extends StoreFixture {
     private Actions actions;
 
     @Autowired
-    private Payment payment;
+    private RecordingPaymentHandler payment;
 
     @BeforeEach
     void forgetCalls() {
@@ -54,7 +54,7 @@ class ActionFaultsIT extends StoreFixture {
 
     @ParameterizedTest
     @CsvSource({"BEFORE_CONFIRM, reserve confirm", "AFTER_CONFIRM, reserve confirm confirm"})
-    void completionIncludesARetriedConfirm(Point point, String calls) {
+    void assertCommittedWaitsUntilAFailedConfirmHasBeenRetried(Point point, String calls) {
         assent.failOnce("payment", point);
 
         pay("visa");
@@ -65,7 +65,7 @@ class ActionFaultsIT extends StoreFixture {
 
     @ParameterizedTest
     @CsvSource({"BEFORE_CANCEL, reserve cancel", "AFTER_CANCEL, reserve cancel cancel"})
-    void completionIncludesARetriedCancel(Point point, String calls) {
+    void awaitCompletionWaitsUntilAFailedCancelHasBeenRetried(Point point, String calls) {
         assent.failOnce("payment", point);
 
         payAndAbort("visa");

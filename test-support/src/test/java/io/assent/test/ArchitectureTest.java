@@ -8,6 +8,7 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
+/** Tests that the test support follows the project's architecture rules and has only the intended public types. */
 @AnalyzeClasses(packages = "io.assent.test")
 class ArchitectureTest {
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.dao.DuplicateKeyException;
 
-/** The faults and assertions of {@link AssentTestKit}. */
+/** Tests the fault injection and the outcome assertions of {@link AssentTestKit}. */
 @SystemTest
 class FaultsIT extends StoreFixture {
 
@@ -31,7 +31,7 @@ class FaultsIT extends StoreFixture {
 
     @ParameterizedTest
     @EnumSource
-    void aFailureBeforePrepareAbortsOneTransaction(Protocol protocol) {
+    void aFailureInjectedBeforePrepareAbortsOnlyTheNextTransaction(Protocol protocol) {
         assent.failOnce("shop", Point.BEFORE_PREPARE);
 
         assertThatThrownBy(() -> sell("tea", protocol))
@@ -59,7 +59,7 @@ class FaultsIT extends StoreFixture {
     }
 
     @Test
-    void aFailureBeforeWorkRejectsTheCall() {
+    void aFailureInjectedBeforeWorkRejectsTheCallAndAbortsTheTransaction() {
         assent.failOnce("shop", Point.BEFORE_WORK);
 
         assertThatThrownBy(() -> sell("tea")).isInstanceOf(BranchRefusedException.class);
@@ -69,7 +69,7 @@ class FaultsIT extends StoreFixture {
     }
 
     @Test
-    void theOperationContinuesAfterADelay() {
+    void aTransactionCommitsAfterAnInjectedDelay() {
         assent.delayOnce("shop", Point.BEFORE_PREPARE, Duration.ofMillis(1));
 
         sell("tea");
@@ -95,7 +95,7 @@ class FaultsIT extends StoreFixture {
     }
 
     @Test
-    void theAssertionsRejectTheOtherOutcomeAndTheAbsenceOfATransaction() {
+    void outcomeAssertionsFailIfTheOutcomeDiffersOrNoTransactionBegan() {
         assertThatThrownBy(assent::assertCommitted).hasMessageContaining("no transaction began in this test");
         assertThatThrownBy(assent::assertAborted).hasMessageContaining("no transaction began in this test");
 
@@ -112,7 +112,7 @@ class FaultsIT extends StoreFixture {
     }
 
     @Test
-    void durationsMustBePositive() {
+    void rejectsADelayOrTimeoutThatIsNotPositive() {
         assertThatThrownBy(() -> assent.delayOnce("shop", Point.BEFORE_WORK, Duration.ZERO))
                 .hasMessage("The delay must be positive, but is PT0S");
         assertThatThrownBy(() -> assent.awaitCompletion(Duration.ofSeconds(-1)))

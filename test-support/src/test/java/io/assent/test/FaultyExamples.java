@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.springframework.boot.test.context.SpringBootTest;
 
-/** Tests with mistakes, which only {@link MistakesIT} runs. */
+/** Test classes that misuse {@link AssentTest} on purpose. Only {@link MistakesIT} runs them. */
 final class FaultyExamples {
 
     private FaultyExamples() {}
@@ -19,28 +19,28 @@ final class FaultyExamples {
 
         @Test
         @Order(1)
-        void misspelledName(AssentTestKit assent) {
+        void failsBecauseTheFaultNamesAnUnknownParticipant(AssentTestKit assent) {
             assent.failOnce("shpo", Point.BEFORE_PREPARE);
             sell("tea");
         }
 
         @Test
         @Order(2)
-        void armedTooLate(AssentTestKit assent) {
+        void failsBecauseTheFaultIsInjectedAfterTheTransaction(AssentTestKit assent) {
             sell("tea");
             assent.failOnce("shop", Point.BEFORE_PREPARE);
         }
 
         @Test
         @Order(3)
-        void failsAfterArming(AssentTestKit assent) {
+        void failsWithItsOwnExceptionBeforeTheFaultFires(AssentTestKit assent) {
             assent.failOnce("shop", Point.BEFORE_WORK);
             throw new IllegalStateException("The test's own failure");
         }
 
         @Test
         @Order(4)
-        void unaffected(AssentTestKit assent) {
+        void commitsDespiteTheUnfiredFaultsOfEarlierTests(AssentTestKit assent) {
             assertThat(assent.transactions()).isEmpty();
             sell("tea");
             assent.assertCommitted();
@@ -55,7 +55,7 @@ final class FaultyExamples {
         }
 
         @Test
-        void neverRuns() {
+        void neverRunsBecauseBeforeAllInjectsAFault() {
             sell("tea");
         }
     }
@@ -65,7 +65,7 @@ final class FaultyExamples {
     static class WithoutAWebServer {
 
         @Test
-        void neverRuns(AssentTestKit assent) {
+        void neverRunsBecauseTheContextHasNoWebServer(AssentTestKit assent) {
             assent.awaitCompletion();
         }
     }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.client.RestClient;
 
-/** The embedded coordinator and the JVM of the tests do not affect each other. */
+/** Tests that the embedded coordinator and the JVM of the tests do not affect each other. */
 @Order(1)
 class IsolationIT {
 
@@ -50,7 +50,7 @@ class IsolationIT {
     /** The class path also has Spring Security and an {@code application.properties} with a secret and TLS. */
     @SystemTest
     @Test
-    void theCoordinatorIgnoresTheApplicationsSettingsAndChangesNone(@TempDir Path directory) throws IOException {
+    void theEmbeddedCoordinatorIgnoresApplicationSettingsAndChangesNoJvmSetting(@TempDir Path directory) throws IOException {
         Path log = directory.resolve("application.log");
         Path logback = Files.writeString(directory.resolve("logback.xml"), """
                 <configuration>
@@ -102,7 +102,7 @@ class IsolationIT {
     }
 
     @Test
-    void onlyAbandonedDirectoriesAreDeleted(@TempDir Path parent) throws IOException {
+    void creatingATemporaryDirectoryDeletesOnlyAbandonedDirectories(@TempDir Path parent) throws IOException {
         Path abandoned = Files.createDirectory(parent.resolve("assent-test-coordinator-0-1"));
         Files.createFile(abandoned.resolve("in-use"));
         Path beingCreated = Files.createDirectory(parent.resolve("assent-test-coordinator-0-2"));

@@ -11,7 +11,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Runs the {@link FaultyExamples} and checks how they fail. */
+/** Tests that a misuse of {@link AssentTest} fails with a helpful message, by running the {@link FaultyExamples}. */
 @SystemTest
 class MistakesIT {
 
@@ -28,7 +28,7 @@ class MistakesIT {
     }
 
     @Test
-    void anUnfiredFaultFailsItsTestAndDoesNotReachTheNext() {
+    void anInjectedFaultThatNeverFiresFailsItsTestButNotTheNextTest() {
         TestExecutionSummary summary = run(FaultyExamples.UnfiredFaults.class);
 
         assertThat(summary.getFailures())
@@ -47,7 +47,7 @@ class MistakesIT {
     }
 
     @Test
-    void aFaultCannotBeArmedOutsideATest() {
+    void injectingAFaultOutsideATestFails() {
         assertThat(run(FaultyExamples.ArmedOutsideATest.class).getFailures())
                 .singleElement()
                 .satisfies(failure ->

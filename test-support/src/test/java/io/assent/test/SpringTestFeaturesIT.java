@@ -21,7 +21,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 import org.springframework.web.client.RestClient;
 
-/** {@link AssentTest} together with the other features of Spring's test support and JUnit. */
+/** Tests that {@link AssentTest} works with mock beans, nested tests, the context cache and a second application. */
 @SystemTest
 class SpringTestFeaturesIT extends StoreFixture {
 
@@ -29,7 +29,7 @@ class SpringTestFeaturesIT extends StoreFixture {
     private RestClient.Builder clients;
 
     @Test
-    void aSecondApplicationTakesPartAndHasItsOwnFaults(AssentTestKit assent) {
+    void aSecondApplicationJoinsTheTransactionAndReceivesInjectedFaults(AssentTestKit assent) {
         try (ConfigurableApplicationContext stock = new SpringApplicationBuilder(Store.class)
                 .initializers(new AssentTestInitializer())
                 .run("--server.port=0", "--assent.participant.id=stock")) {
@@ -74,10 +74,10 @@ class SpringTestFeaturesIT extends StoreFixture {
     class WithAMock {
 
         @MockitoBean
-        private Store.Mail mail;
+        private Store.MailSender mail;
 
         @Test
-        void completionIncludesTheCallbacksAfterTheCommit(@Autowired AssentTestKit assent) {
+        void awaitCompletionWaitsForAfterCommitCallbacks(@Autowired AssentTestKit assent) {
             CountDownLatch mailServer = new CountDownLatch(1);
             doAnswer(call -> mailServer.await(1, TimeUnit.MINUTES)).when(mail).send("tea");
 

@@ -19,7 +19,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** The application under test. Spring Security protects every path except {@code /sales}. */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({Store.Sales.class, Store.Mail.class, Payment.class})
+@Import({Store.Sales.class, Store.MailSender.class, RecordingPaymentHandler.class})
 class Store {
 
     @Bean
@@ -34,7 +34,7 @@ class Store {
     }
 
     /** A collaborator for tests to replace. */
-    static class Mail {
+    static class MailSender {
 
         void send(String item) {}
     }
@@ -43,9 +43,9 @@ class Store {
     static class Sales {
 
         private final JdbcClient jdbc;
-        private final Mail mail;
+        private final MailSender mail;
 
-        Sales(JdbcClient jdbc, Mail mail) {
+        Sales(JdbcClient jdbc, MailSender mail) {
             this.jdbc = jdbc;
             this.mail = mail;
         }

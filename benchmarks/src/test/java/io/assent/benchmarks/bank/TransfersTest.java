@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
+/** Tests the bank transfer workload against a stub of a bank. */
 class TransfersTest {
 
     private final FailedTransfers failures = new FailedTransfers();
@@ -59,7 +60,7 @@ class TransfersTest {
     }
 
     @Test
-    void theReportNamesTheCauseOfFailedTransfersAndAsksForTheLogs() throws IOException {
+    void failedTransfersAreReportedWithTheirFirstCauseAndMarkTheLogsAsNeeded() throws IOException {
         AtomicInteger requests = new AtomicInteger();
         transfer(2, exchange -> {
             byte[] body = ("cause " + requests.incrementAndGet()).getBytes(StandardCharsets.UTF_8);

@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
+/** Tests the report table that shows how time and memory grow when the load is ten times as high. */
 class ScalingTableTest {
 
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
@@ -17,7 +18,7 @@ class ScalingTableTest {
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
 
     @Test
-    void what_grows_faster_than_its_cause_misses_the_target() {
+    void missesTheTargetWhenTenTimesTheLoadCostsMoreThanElevenTimesAsMuch() {
         ScalingTable growth = new ScalingTable(report);
         growth.time("callers", "a transaction, ms", 2, 20);
         growth.time("branches", "a transaction, ms", 2, 23);
@@ -31,7 +32,7 @@ class ScalingTableTest {
     }
 
     @Test
-    void less_than_a_megabyte_is_noise() {
+    void roundsMemoryBelowOneMegabyteUpToOneMegabyte() {
         ScalingTable growth = new ScalingTable(report);
         growth.memory("callers", "heap", -40_000, 8_000_000);
         growth.addToReport();

@@ -21,9 +21,10 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
+/** Tests the creation of many committed transactions in batches, against a stub of a coordinator. */
 class BulkTransactionsTest {
 
-    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final AtomicInteger ids = new AtomicInteger();
     private final Queue<JsonNode> commits = new ConcurrentLinkedQueue<>();
@@ -69,9 +70,9 @@ class BulkTransactionsTest {
     }
 
     @Test
-    void what_is_refused_is_made_up_for() throws IOException {
+    void replacesRejectedTransactionsUntilTheRequestedNumberHasCommitted() throws IOException {
         try (HttpCalls http = new HttpCalls(4)) {
-            assertThat(new BulkTransactions(http, url(), List.of()).make(600, LONG))
+            assertThat(new BulkTransactions(http, url(), List.of()).make(600, TIMEOUT))
                     .hasSize(600)
                     .doesNotContain("t0")
                     .doesNotHaveDuplicates();
@@ -81,10 +82,10 @@ class BulkTransactionsTest {
     }
 
     @Test
-    void participants_have_voted_before_anybody_asks() throws IOException {
+    void commitRequestsIncludeYesVotesAndWaitOnlyForTheDecision() throws IOException {
         try (HttpCalls http = new HttpCalls(4)) {
             Participant bank = new Participant("bank-0", URI.create("http://127.0.0.1:8091/silent/bank-0"));
-            assertThat(new BulkTransactions(http, url(), List.of(bank)).make(3, LONG))
+            assertThat(new BulkTransactions(http, url(), List.of(bank)).make(3, TIMEOUT))
                     .hasSize(3);
         }
         assertThat(commits).hasSize(3).allSatisfy(commit -> {

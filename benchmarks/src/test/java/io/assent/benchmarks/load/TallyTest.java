@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/** Tests the counts, latencies and costs that a benchmark computes from its attempted transactions. */
 class TallyTest {
 
     private static final long MILLI = 1_000_000;
@@ -16,7 +17,7 @@ class TallyTest {
     }
 
     @Test
-    void only_what_was_committed_counts_for_latency() {
+    void latencyPercentilesIncludeOnlyCommittedTransactions() {
         Tally tally = new Tally();
         for (int i = 1; i <= 100; i++) {
             tally.add(ended(Attempt.COMMITTED), i * MILLI);
@@ -30,7 +31,7 @@ class TallyTest {
     }
 
     @Test
-    void refusals_have_a_latency_of_their_own() {
+    void recordsRejectionLatencySeparatelyAndCountsFailuresByCause() {
         Tally tally = new Tally();
         tally.add(ended("overloaded"), 7 * MILLI);
         tally.add(ended("no-quorum"), 7 * MILLI);
@@ -44,7 +45,7 @@ class TallyTest {
     }
 
     @Test
-    void a_window_divides_what_grew_by_what_was_committed() {
+    void computesTheRateAndTheCostPerCommittedTransaction() {
         Tally tally = new Tally();
         for (int i = 0; i < 200; i++) {
             tally.add(ended(Attempt.COMMITTED), MILLI);
@@ -61,7 +62,7 @@ class TallyTest {
     }
 
     @Test
-    void nothing_committed_costs_nothing_and_takes_no_time() {
+    void reportsZeroCostAndLatencyWhenNothingCommitted() {
         Measured measured = Measured.between(new Tally(), MILLI, Map.of(), Map.of("cpu.n1", 5.0));
 
         assertThat(measured.perTransaction("cpu.n1")).isZero();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/** Tests how a timeline counts events and finds the longest gap between them in a time window. */
 class TimelineTest {
 
     private static Timeline of(long... moments) {
@@ -14,24 +15,24 @@ class TimelineTest {
     }
 
     @Test
-    void the_longest_gap_lies_between_two_moments() {
+    void findsTheLongestGapBetweenConsecutiveEvents() {
         assertThat(of(0, 10, 90, 100).longestGap(0, 100)).isEqualTo(80);
     }
 
     @Test
-    void the_order_in_which_moments_are_added_does_not_matter() {
+    void findsTheLongestGapWhenEventsAreAddedOutOfOrder() {
         assertThat(of(90, 100, 0, 10).longestGap(0, 100)).isEqualTo(80);
     }
 
     @Test
-    void a_gap_may_lie_at_either_end_of_the_window() {
+    void countsAGapAtTheStartOrEndOfTheWindow() {
         assertThat(of(70, 80, 90, 100).longestGap(0, 100)).isEqualTo(70);
         assertThat(of(5, 10).longestGap(0, 100)).isEqualTo(90);
         assertThat(of().longestGap(0, 100)).isEqualTo(100);
     }
 
     @Test
-    void moments_outside_the_window_do_not_count() {
+    void ignoresEventsOutsideTheWindow() {
         Timeline timeline = of(-50, 20, 120);
 
         assertThat(timeline.longestGap(0, 100)).isEqualTo(80);
@@ -41,7 +42,7 @@ class TimelineTest {
     }
 
     @Test
-    void the_clock_may_overflow() {
+    void computesGapsAndCountsCorrectlyWhenTheClockOverflows() {
         long begin = Long.MAX_VALUE - 10;
 
         assertThat(of(begin + 5, begin + 90).longestGap(begin, begin + 100)).isEqualTo(85);
@@ -49,7 +50,7 @@ class TimelineTest {
     }
 
     @Test
-    void a_gap_that_crosses_the_edge_of_a_window_counts_in_full() {
+    void measuresTheFullLengthOfAGapThatCrossesTheEdgeOfTheWindow() {
         Timeline events = new Timeline();
         for (long moment : new long[] {100, 900, 910, 950, 960, 1_060}) {
             events.add(moment);

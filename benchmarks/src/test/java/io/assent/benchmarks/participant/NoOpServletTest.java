@@ -26,6 +26,7 @@ import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import tools.jackson.databind.json.JsonMapper;
 
+/** Tests each response mode of the benchmarks' stub participant. A local HTTP server plays the Paxos acceptors. */
 class NoOpServletTest {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -56,7 +57,7 @@ class NoOpServletTest {
     }
 
     @Test
-    void a_direct_vote_goes_to_the_first_majority_of_the_acceptors_and_to_the_leader() throws Exception {
+    void directModeSendsTheVoteToAMajorityOfAcceptorsAndInTheResponse() throws Exception {
         ReplyForm reply = post(new NoOpServlet(), "/direct", message("PREPARE", acceptors(3)));
 
         assertThat(reply.type()).isEqualTo("VOTE");
@@ -71,7 +72,7 @@ class NoOpServletTest {
     }
 
     @Test
-    void a_participant_that_only_answers_leaves_the_acceptors_to_the_leader() throws Exception {
+    void defaultModeReturnsTheVoteWithoutCallingTheAcceptors() throws Exception {
         ReplyForm reply = post(new NoOpServlet(), "/participants", message("PREPARE", acceptors(3)));
 
         assertThat(reply.vote()).isEqualTo("YES");
@@ -80,13 +81,13 @@ class NoOpServletTest {
     }
 
     @Test
-    void without_acceptors_there_is_nobody_to_bring_a_vote_to() throws Exception {
+    void directModeSendsNoDirectVoteWhenPrepareListsNoAcceptors() throws Exception {
         assertThat(post(new NoOpServlet(), "/direct", message("PREPARE", null)).direct())
                 .isNull();
     }
 
     @Test
-    void a_silent_participant_votes_and_never_answers_a_commit() throws Exception {
+    void silentModeRespondsToPrepareAndAbortButNotToCommit() throws Exception {
         assertThat(replies(new NoOpServlet(), "/silent", message("PREPARE", null)))
                 .extracting(ReplyForm::vote)
                 .containsExactly("YES");

@@ -14,10 +14,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests how benchmark results are formatted, compared with their targets and written to the performance page. */
 class ReportTest {
 
     @Test
-    void numbers_keep_about_three_digits() {
+    void formatsNumbersWithAtLeastThreeSignificantDigits() {
         assertThat(Table.number(12_345.6)).isEqualTo("12,346");
         assertThat(Table.number(45.67)).isEqualTo("45.7");
         assertThat(Table.number(1.234)).isEqualTo("1.23");
@@ -25,7 +26,7 @@ class ReportTest {
     }
 
     @Test
-    void a_row_has_as_many_cells_as_the_header() {
+    void rendersAMarkdownTableAndRejectsARowWithTooFewCells() {
         Table table = new Table("callers", "tx/s");
         table.row(64, 1234.5);
 
@@ -37,7 +38,7 @@ class ReportTest {
     }
 
     @Test
-    void a_target_that_is_missed_is_told_and_what_is_demanded_fails_the_run(@TempDir Path directory)
+    void aMissedTargetIsOnlyReportedButAViolatedRequirementFailsTheRun(@TempDir Path directory)
             throws IOException {
         Report report = new Report(sink(), sink());
         report.target("growth", "cost", Limit.atMost(300, " us"), 301);
@@ -61,7 +62,7 @@ class ReportTest {
     }
 
     @Test
-    void a_page_receives_the_results_targets_and_images_of_one_stage(@TempDir Path directory) throws IOException {
+    void updatingAPageReplacesOnlyTheResultsTargetsAndImagesOfOneStage(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("page.md"), """
                 | Time from start to ready | At most 4 s | 6.50 s | **No** |
                 | Another row | 1 | 2 | 3 |
@@ -101,7 +102,7 @@ class ReportTest {
     }
 
     @Test
-    void the_performance_page_has_a_row_for_each_target() {
+    void thePerformancePageHasARowForEachTarget() {
         assertThat(Path.of("../docs/internals/performance.md"))
                 .content()
                 .contains(Stream.of(Target.values())
@@ -110,7 +111,7 @@ class ReportTest {
     }
 
     @Test
-    void rounds_are_summarized_by_medians_and_compared_in_pairs() {
+    void summarizesRoundsByTheirMedianAndComparesThemPairwise() {
         Rounds<Double> ours = new Rounds<>();
         Rounds<Double> theirs = new Rounds<>();
         assertThat(ours.median(value -> value)).isNaN();
@@ -123,7 +124,7 @@ class ReportTest {
     }
 
     @Test
-    void the_chart_has_a_linear_rate_and_a_logarithmic_latency() {
+    void theChartHasALinearRateAxisAndALogarithmicLatencyAxis() {
         List<LatencyChart.Point> points = List.of(
                 new LatencyChart.Point(1, 2_000, 10),
                 new LatencyChart.Point(64, 4_000, 100),
@@ -136,7 +137,7 @@ class ReportTest {
     }
 
     @Test
-    void a_figure_that_is_no_number_meets_nothing() {
+    void aNanMeasurementMeetsNoLimit() {
         assertThat(Limit.atMost(1, "").isMetBy(Double.NaN)).isFalse();
         assertThat(Limit.atLeast(1, "").isMetBy(Double.NaN)).isFalse();
     }

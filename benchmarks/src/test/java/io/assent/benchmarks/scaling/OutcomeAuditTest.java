@@ -8,6 +8,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests that the audit detects split transactions, which did not end with the same outcome everywhere. */
 class OutcomeAuditTest {
 
     @ParameterizedTest
@@ -21,7 +22,7 @@ class OutcomeAuditTest {
         "ABORTED, COMMIT, COMMIT, 1",
         ", COMMIT, ABORT, 1"
     })
-    void a_transaction_is_split_unless_everybody_or_nobody_commits(
+    void countsATransactionAsSplitIfItsBranchesAndReportedOutcomeDisagree(
             Outcome reported, String first, String second, long split) {
         OutcomeAudit audit = new OutcomeAudit(List.of("a", "b"));
         if (reported != null) {

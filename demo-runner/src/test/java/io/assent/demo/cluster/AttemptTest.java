@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** The audit holds a bank to its responses, so it must not read more into one than it states. */
+/** Tests that a transfer is recorded as committed or aborted only if the bank's response states that outcome. */
 class AttemptTest {
 
     private static Attempt.Result resultOf(Attempt.Response response) {
@@ -12,13 +12,13 @@ class AttemptTest {
     }
 
     @Test
-    void onlyANamedOutcomeIsBelieved() {
+    void aResponseWithAnOutcomeYieldsThatOutcome() {
         assertThat(resultOf(new Attempt.Response("t", "COMMITTED"))).isEqualTo(Attempt.Result.COMMITTED);
         assertThat(resultOf(new Attempt.Response("t", "ABORTED"))).isEqualTo(Attempt.Result.ABORTED);
     }
 
     @Test
-    void aResponseWithoutAnOutcomeIsUnknown() {
+    void aResponseWithoutAnOutcomeYieldsAnUnknownResult() {
         assertThat(resultOf(new Attempt.Response("t", null))).isEqualTo(Attempt.Result.UNKNOWN);
         assertThat(resultOf(new Attempt.Response(null, null))).isEqualTo(Attempt.Result.UNKNOWN);
     }

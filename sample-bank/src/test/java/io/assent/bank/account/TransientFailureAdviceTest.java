@@ -12,6 +12,7 @@ import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
+/** Tests that transient database failures become responses with status 503 that name the cause. */
 class TransientFailureAdviceTest {
 
     @RestController
@@ -41,7 +42,7 @@ class TransientFailureAdviceTest {
     }
 
     @Test
-    void otherTransientFailuresDoNotBlameTheAccount() throws Exception {
+    void otherTransientFailuresAreReportedAsAnUnavailableDatabase() throws Exception {
         assertThat(problemFor(new QueryTimeoutException("cancelled")))
                 .contains("urn:assent:bank:database-unavailable")
                 .doesNotContain("locked");

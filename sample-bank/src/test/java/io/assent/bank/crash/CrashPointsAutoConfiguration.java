@@ -23,12 +23,12 @@ public class CrashPointsAutoConfiguration {
 
     @Bean
     static CrashPoints crashPoints(Environment environment) {
-        String beside = environment.getProperty("bank.data-dir", "data") + "-crash-points";
-        return new CrashPoints(Path.of(environment.getProperty("assent.test.crash-points", beside)));
+        String defaultDirectory = environment.getProperty("bank.data-dir", "data") + "-crash-points";
+        return new CrashPoints(Path.of(environment.getProperty("assent.test.crash-points", defaultDirectory)));
     }
 
     @Bean
-    static BeanPostProcessor crashingSeams(CrashPoints points) {
+    static BeanPostProcessor crashPointDecorators(CrashPoints points) {
         return new BeanPostProcessor() {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
@@ -37,7 +37,7 @@ public class CrashPointsAutoConfiguration {
                     case Ledger ledger -> new CrashingLedger(ledger, points);
                     case ParticipantMessages messages -> new CrashingMessages(messages, points);
                     case DirectVotes votes -> crashing(votes, points);
-                    case CoordinatorClient coordinators -> new CrashingCoordinators(coordinators, points);
+                    case CoordinatorClient coordinators -> new CrashingCoordinatorClient(coordinators, points);
                     default -> bean;
                 };
             }
@@ -49,7 +49,7 @@ public class CrashPointsAutoConfiguration {
     }
 
     @Bean
-    FilterRegistrationBean<CrashingResponseFilter> crashingAnswers(CrashPoints points) {
+    FilterRegistrationBean<CrashingResponseFilter> crashingResponseFilter(CrashPoints points) {
         FilterRegistrationBean<CrashingResponseFilter> registration =
                 new FilterRegistrationBean<>(new CrashingResponseFilter(points));
         registration.setOrder(Ordered.HIGHEST_PRECEDENCE);

@@ -3,7 +3,7 @@ package io.assent.bank.crash;
 import io.assent.participant.Ledger;
 import io.assent.protocol.TransactionId;
 
-/** A ledger with crash points before and after it records a fact. */
+/** A ledger with crash points before and after it records an incarnation or a horizon. */
 final class CrashingLedger implements Ledger {
 
     private final Ledger ledger;

@@ -20,7 +20,7 @@ import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.context.request.ServletWebRequest;
 
-/** Verifies that a problem response includes an outcome only if the outcome is certain. */
+/** Tests that a problem response includes an outcome only if the outcome is certain. */
 class TransferAdviceTest {
 
     private static final TransactionId ID = TransactionId.issue(
@@ -37,7 +37,7 @@ class TransferAdviceTest {
     }
 
     @Test
-    void anOutcomeThatNobodyToldIsNotNamed() {
+    void anUnknownOutcomeIsReportedAsAGatewayTimeoutWithoutAnOutcome() {
         OutcomeUnknownException unknown =
                 new OutcomeUnknownException(ID, List.of(), "last response: 503, no leader is reachable", null);
 
@@ -49,21 +49,21 @@ class TransferAdviceTest {
     }
 
     @Test
-    void whatFailedBeforeCommitWasAskedForIsAborted() {
+    void aFailureBeforeTheCommitRequestIsReportedAsAborted() {
         assertAborted(advice.failed(new TransferFailedException(ID, new ResourceAccessException("refused"))));
         assertAborted(advice.failed(
                 new TransferFailedException(ID, new HttpServerErrorException(HttpStatus.SERVICE_UNAVAILABLE))));
     }
 
     @Test
-    void whatACoordinatorAbortedIsAborted() {
+    void anAbortByTheCoordinatorIsReportedAsAborted() {
         assertAborted(advice.aborted(new TransactionAbortedException(ID, AbortReason.of(AbortReason.Code.TIMEOUT))));
     }
 
     @Test
-    void whatWasNotEvenBegunIsAborted() {
+    void anUnavailableCoordinatorAtBeginIsReportedAsAborted() {
         ProblemDetail problem = advice.unavailable(
-                        new CoordinatorUnavailableException("nobody is there", null),
+                        new CoordinatorUnavailableException("connection refused", null),
                         new ServletWebRequest(new MockHttpServletRequest()))
                 .getBody();
 
@@ -71,12 +71,12 @@ class TransferAdviceTest {
     }
 
     @Test
-    void withAnIdempotencyKeyAMissingCoordinatorProvesNoOutcome() {
+    void anUnavailableCoordinatorYieldsNoOutcomeIfTheRequestHasAnIdempotencyKey() {
         MockHttpServletRequest request = new MockHttpServletRequest();
         request.addHeader("Idempotency-Key", "order-4711");
 
         ProblemDetail problem = advice.unavailable(
-                        new CoordinatorUnavailableException("nobody is there", null), new ServletWebRequest(request))
+                        new CoordinatorUnavailableException("connection refused", null), new ServletWebRequest(request))
                 .getBody();
 
         assertThat(problem.getProperties()).isNullOrEmpty();

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The bank of each release works with the current coordinator and bank, both on its own SDK and on the current one, and
- * every released property, route and metric still exists.
+ * Tests that the bank of each release works with the current coordinator and bank, both on its own SDK and on the
+ * current one. Also tests that every released property, route and metric still exists.
  */
 @SystemTest
 class ReleasedBankIT {
@@ -59,7 +59,7 @@ class ReleasedBankIT {
 
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#all")
-    void aReleasedBankWorksWithThisBuildAndEveryReleasedNameExists(Release release) throws IOException {
+    void aReleasedBankWorksWithThisBuildAndNoPropertyRouteOrMetricIsRemoved(Release release) throws IOException {
         List<String> asReleased = release.bank().program();
         Server coordinator = servers.startCoordinator(TestJars.coordinator().program(), ReleasedNames.OPTION);
         Server released = servers.startBank("released", asReleased, coordinator, NO_RESULT_REUSE);

@@ -19,7 +19,7 @@ class ReleasedBankRestartIT {
 
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#all")
-    void aRollingRestartAbortsNothing(Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+    void aRollingRestartOfTheCoordinatorsAbortsNoTransfer(Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws IOException {
         try (LocalCluster cluster = new LocalCluster(
                 Timeouts.withSlowElections(TestJars.coordinator().program()), release.bank().program(), directory, Databases.EMBEDDED)) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The current SDK works with the coordinator of each release, which may not know its newer requests. */
+/** Tests that the current SDK works with the coordinator of each release, which may not know its newer requests. */
 @FullTierTest
 class ReleasedCoordinatorIT {
 
@@ -53,7 +53,7 @@ class ReleasedCoordinatorIT {
 
             assertThat(PlainHttp.post(coordinator.url() + "/v1/leases", "{\"count\":2}")
                             .statusCode())
-                    .isEqualTo(release.isEarly() ? 404 : 200);
+                    .isEqualTo(release.isEarly() ? 404 : 201);
         }
     }
 

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The bank of each release works with the current coordinator in each security mode that the release supported. */
+/**
+ * Tests that the bank of each release works with the current coordinator in each security mode that the release
+ * supported.
+ */
 @FullTierTest
 class ReleasedSecurityIT {
 

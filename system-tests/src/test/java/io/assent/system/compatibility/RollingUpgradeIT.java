@@ -23,7 +23,10 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.FileSystemUtils;
 
-/** Upgrades the coordinators of a release under load, rolls back, upgrades again and raises the cluster version. */
+/**
+ * Tests that an upgrade under load loses no outcome. Each test upgrades the coordinators of a release, rolls back,
+ * upgrades again and raises the cluster version.
+ */
 @SystemTest
 @Rotating
 class RollingUpgradeIT {
@@ -68,13 +71,13 @@ class RollingUpgradeIT {
         assertThat(cluster.raiseVersion(0).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
         cluster.awaitVersion(0, ClusterVersion.LATEST);
         load.verify();
-        assertReleaseRefusesTheData(0);
+        assertReleaseRejectsTheData(0);
     }
 
     @FullTierTest
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#early")
-    void threeNodesAreUpgradedUnderLoad(Release release) throws IOException {
+    void threeNodesKeepEveryOutcomeThroughUpgradeAndRollbackUnderLoad(Release release) throws IOException {
         startCluster(release, 3);
         int last = cluster.leader(0);
         int first = (last + 1) % 3;
@@ -83,7 +86,7 @@ class RollingUpgradeIT {
         stopUntilSnapshotIsNeeded(first, last);
         cluster.start(first, current);
         cluster.awaitLog(first, INSTALLED_BY_CURRENT);
-        assertRefused(cluster.raiseVersion(first), "node n" + last + " supports only version 0");
+        assertRejected(cluster.raiseVersion(first), "node n" + last + " supports only version 0");
         cluster.replace(second, current);
         cluster.replace(last, current);
         cluster.awaitLog(last, NOT_RAISED);
@@ -127,7 +130,7 @@ class RollingUpgradeIT {
         cluster.lead(upgraded);
         cluster.awaitSnapshot(node);
         stopUntilSnapshotIsNeeded(node, upgraded);
-        assertRefused(cluster.raiseVersion(upgraded), "node n" + node + " did not respond");
+        assertRejected(cluster.raiseVersion(upgraded), "node n" + node + " did not respond");
         cluster.start(node, released);
         cluster.awaitLog(node, INSTALLED_BY_RELEASE);
         cluster.lead(node);
@@ -160,7 +163,7 @@ class RollingUpgradeIT {
 
     /** The release can neither open the node's data nor join without it. This build then completes the join. */
     private void replaceLostNode(int node, int witness) throws IOException {
-        assertReleaseRefusesTheData(node);
+        assertReleaseRejectsTheData(node);
         FileSystemUtils.deleteRecursively(cluster.dataOf(node));
         String join = "--assent.cluster.join=" + cluster.urls().get(witness);
 
@@ -173,14 +176,14 @@ class RollingUpgradeIT {
         assertThat(cluster.dataOf(node).resolve("node")).content().contains("version=" + ClusterVersion.LATEST);
     }
 
-    private void assertReleaseRefusesTheData(int node) {
+    private void assertReleaseRejectsTheData(int node) {
         cluster.process(node).close();
         Server refusing = cluster.launch(node, released);
         assertThat(refusing.awaitExit(Timeouts.CONDITION)).isTrue();
         assertThat(cluster.log(node)).contains("APPLICATION FAILED TO START", "format 3");
     }
 
-    private static void assertRefused(ResponseEntity<String> response, String obstacle) {
+    private static void assertRejected(ResponseEntity<String> response, String obstacle) {
         assertThat(response.getStatusCode()).as(response.getBody()).isEqualTo(HttpStatus.CONFLICT);
         assertThat(response.getBody()).contains(obstacle);
     }

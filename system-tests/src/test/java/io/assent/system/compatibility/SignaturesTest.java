@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests the extraction of the public Java signatures that {@link PublicApiTest} compares between releases. */
 class SignaturesTest {
 
     /** A documented type. */
@@ -30,13 +31,13 @@ class SignaturesTest {
     public static final class Hidden {}
 
     @Test
-    void theClosureFollowsPublicSignaturesOnly() {
+    void collectsOnlyTypesThatAreReachableThroughPublicSignatures() {
         assertThat(Signatures.closure(List.of(Root.class)))
                 .containsExactlyInAnyOrder(Root.class, Argument.class, Failure.class);
     }
 
     @Test
-    void theLinesDescribeKindsMembersAndObligations() {
+    void listsTheKindPublicMembersAndAbstractMethodsOfEachType() {
         assertThat(Signatures.of(List.of(Root.class, Argument.class)))
                 .map(line -> line.replace(SignaturesTest.class.getName() + "$", ""))
                 .containsExactlyInAnyOrder(

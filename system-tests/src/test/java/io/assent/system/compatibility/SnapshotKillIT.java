@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills a coordinator while it converts the data of a release, takes a checkpoint, or installs a snapshot. */
+/**
+ * Tests that no commit is lost when a coordinator is killed while it converts the data of a release, takes a
+ * checkpoint, or installs a snapshot.
+ */
 @FullTierTest
 class SnapshotKillIT {
 
@@ -52,7 +55,7 @@ class SnapshotKillIT {
     }
 
     @Test
-    void killsDuringImportConversionAndCheckpointsLoseNothing() throws Exception {
+    void noCommitIsLostWhenANodeIsKilledWhileConvertingOldDataOrTakingASnapshot() throws Exception {
         Path data = directory.resolve("data");
         List<String> arguments = new ArrayList<>(FREQUENT_SNAPSHOTS);
         arguments.add("--assent.node.data-dir=" + data);

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Verifies that the current version opens the data of every earlier version. It must report the same outcomes and
+ * Tests that the current version opens the data of every earlier version. It must report the same outcomes and
  * complete the transactions that were unfinished when the servers were killed.
  *
  * <p>{@code -Dassent.stored.write=<commit>} writes a new data set with the jars of this build, or with those in the

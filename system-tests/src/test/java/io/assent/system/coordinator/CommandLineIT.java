@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Verifies that the coordinator jar prints its version and usage without starting a node, and that it starts after
+ * Tests that the coordinator jar prints its version and usage without starting a node, and that it starts after
  * being unpacked.
  */
 @SystemTest
@@ -32,7 +32,7 @@ class CommandLineIT {
 
     @ParameterizedTest
     @CsvSource({"--version, Assent coordinator [0-9].*", "--help, Usage: java -jar .*"})
-    void printsAndExits(String option, String firstLine) {
+    void versionAndHelpOptionsPrintTheirTextWithoutStartingANode(String option, String firstLine) {
         String output = Command.of(Jvm.tool("java"), "-jar", TestJars.COORDINATOR.toString(), option)
                 .in(directory)
                 .output();
@@ -43,7 +43,7 @@ class CommandLineIT {
 
     @Test
     @FullTierTest
-    void anUnpackedCoordinatorStartsWithItsOptions() throws IOException {
+    void anUnpackedCoordinatorStartsWithTheGeneratedJvmOptions() throws IOException {
         Path home = directory.resolve("with a space");
         Command.of(
                         Path.of("../deploy/unpack").toAbsolutePath().toString(),

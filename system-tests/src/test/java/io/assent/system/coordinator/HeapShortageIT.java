@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Fills the heap of a coordinator process with open transactions that have the largest labels allowed. */
+/**
+ * Tests that a coordinator rejects new transactions while it is short of heap memory, and then recovers. The tests fill
+ * the heap with open transactions that have the largest labels allowed.
+ */
 class HeapShortageIT {
 
     private static final String SHORTAGE = "short of heap memory";
@@ -58,7 +61,7 @@ class HeapShortageIT {
     @ParameterizedTest
     @FullTierTest
     @CsvSource({"Serial, 192", "Parallel, 192", "Z, 256"})
-    void doesSoUnderEveryCollector(String collector, int megabytes) throws IOException {
+    void rejectsNewTransactionsAndRecoversUnderTheOtherGarbageCollectors(String collector, int megabytes) throws IOException {
         fillAndRecover(collector, megabytes);
     }
 

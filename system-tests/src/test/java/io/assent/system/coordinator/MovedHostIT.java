@@ -35,7 +35,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Verifies that a coordinator reaches a host at its new address without a restart. A recreated container keeps its name
+ * Tests that a coordinator reaches a host at its new address without a restart. A recreated container keeps its name
  * but gets a new address.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs more than one loopback address")
@@ -61,13 +61,13 @@ class MovedHostIT {
     private List<String> program() throws IOException {
         Path services = directory.resolve("names/META-INF/services");
         Files.createDirectories(services);
-        Files.writeString(services.resolve("java.net.spi.InetAddressResolverProvider"), HostsInAFile.class.getName());
+        Files.writeString(services.resolve("java.net.spi.InetAddressResolverProvider"), HostsFileResolverProvider.class.getName());
         return TestJars.coordinator()
                 .programWith(
                         List.of(
                                 directory.resolve("names"),
                                 Path.of("target", "test-classes").toAbsolutePath()),
-                        "-D" + HostsInAFile.FILE_PROPERTY + "=" + hostsFile());
+                        "-D" + HostsFileResolverProvider.FILE_PROPERTY + "=" + hostsFile());
     }
 
     private Path hostsFile() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verifies that a leader that is paused, and replaced without noticing, returns no stale state when it resumes. */
+/** Tests that a leader that is paused, and replaced without noticing, returns no stale state when it resumes. */
 @SystemTest
 class PausedLeaderIT {
 

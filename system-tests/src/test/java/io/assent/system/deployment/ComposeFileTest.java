@@ -28,7 +28,7 @@ import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Verifies that the Compose file is valid, starts the same servers as the demo and has working health checks. */
+/** Tests that the Compose file is valid, starts the same servers as the demo and has working health checks. */
 class ComposeFileTest {
 
     private static final Path FILE =
@@ -65,7 +65,7 @@ class ComposeFileTest {
 
     @Test
     @SystemTest
-    void isValid() {
+    void dockerComposeAcceptsTheFile() {
         new RequiredProgram("docker-compose", "docker-compose").check("-f", FILE.toString(), "config", "--quiet");
     }
 
@@ -81,10 +81,10 @@ class ComposeFileTest {
         server.start();
         try {
             Command check = healthCheck(server.getAddress().getPort(), bin);
-            assertThat(runUntilAnswered(check).status()).isZero();
+            assertThat(runUntilItPrintsAResult(check).status()).isZero();
 
             status.set(503);
-            assertThat(runUntilAnswered(check)).isEqualTo(new Command.Result(1, "HTTP status 503\n"));
+            assertThat(runUntilItPrintsAResult(check)).isEqualTo(new Command.Result(1, "HTTP status 503\n"));
         } finally {
             server.stop(0);
         }
@@ -101,7 +101,7 @@ class ComposeFileTest {
 
     @Test
     @SystemTest
-    void healthCheckFailsOnASilentServer(@TempDir Path bin) throws IOException {
+    void healthCheckFailsWhenTheServerDoesNotRespond(@TempDir Path bin) throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Command.Result result = healthCheck(silent.getLocalPort(), bin).run();
 
@@ -111,7 +111,7 @@ class ComposeFileTest {
     }
 
     /** Retries a check that timed out, as Docker does. Such a check prints nothing. */
-    private static Command.Result runUntilAnswered(Command check) {
+    private static Command.Result runUntilItPrintsAResult(Command check) {
         return Polling.untilPresent(
                 "the health check prints a result",
                 Timeouts.CONDITION,

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Renders the chart with Helm, used as a library. No Kubernetes cluster is contacted. */
+/** Tests the manifests that the Helm chart renders. Helm runs as a library, without a Kubernetes cluster. */
 @EnabledOnOs(
         value = OS.LINUX,
         architectures = "amd64",
@@ -47,7 +47,7 @@ class HelmChartTest {
     }
 
     @Test
-    void chartPassesOnlyDocumentedProperties() throws IOException {
+    void chartSetsOnlyDocumentedProperties() throws IOException {
         String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
 
         List<String> arguments = RenderedChart.withSet(requiredValuesWith("settings.assent\\.log\\.retention=48h"))

@@ -40,8 +40,8 @@ import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Runs one coordinator with the arguments that the chart renders for roles and TLS. Mount paths, host names and ports are
- * mapped to local ones.
+ * Tests one coordinator with the arguments that the chart renders for roles and TLS. Mount paths, host names and ports
+ * are mapped to local ones.
  */
 @EnabledOnOs(
         value = OS.LINUX,
@@ -117,7 +117,7 @@ class HelmCoordinatorIT {
     }
 
     @Test
-    void eachClientHasOnlyItsRoles() {
+    void onlyAClientWithTheInitiatorRoleCanBeginATransaction() {
         Polling.until("the initiator begins a transaction", Timeouts.CONDITION, () -> begin(SHOP) == 201);
 
         assertThat(begin(ANNA)).isEqualTo(403);
@@ -125,7 +125,7 @@ class HelmCoordinatorIT {
     }
 
     @Test
-    void settingsAreApplied() {
+    void settingsFromTheValuesFileTakeEffectInTheCoordinator() {
         assertThat(scrape().body()).contains("pod=\"tx-0\"", "literal=\"a$$b\"");
     }
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs single steps of {@code deploy/helm/rollout} against a stub of {@code kubectl}. */
+/**
+ * Tests that {@code deploy/helm/rollout} replaces one pod at a time. Each test runs single steps of the script against
+ * a stub of {@code kubectl}.
+ */
 @SystemTest
 class HelmRolloutTest {
 
@@ -84,7 +87,7 @@ class HelmRolloutTest {
     }
 
     @Test
-    void retriesOnlyEvictionsThatTheBudgetRefuses() {
+    void retriesAnEvictionOnlyIfTheDisruptionBudgetRejectedIt() {
         assertThat(step(Map.of("PODS", ALL_OUTDATED, "REFUSAL", "Error from server (TooManyRequests)"))
                         .output())
                 .contains("Cannot evict tx-2 yet");

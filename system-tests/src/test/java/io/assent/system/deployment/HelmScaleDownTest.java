@@ -19,7 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs single steps of {@code deploy/helm/scale-down}, which is to keep one node, against a stub of a coordinator. */
+/**
+ * Tests that {@code deploy/helm/scale-down} removes nodes safely. Each test runs one step of a reduction to one node
+ * against a stub of a coordinator.
+ */
 @SystemTest
 class HelmScaleDownTest {
 
@@ -49,7 +52,7 @@ class HelmScaleDownTest {
             shop | 0=ACTIVE 1=ACTIVE 2=ACTIVE | 3 | true  | lower "replicas"
             test | 0=ACTIVE 1=ACTIVE          | 1 | true  | does not belong to the release tx in the namespace shop
             """)
-    void changesNothingUnlessItIsSafe(String namespace, String nodes, int replicas, boolean settled, String message)
+    void changesNothingIfTheClusterIsUnsettledNeedsTheNodesOrBelongsToAnotherRelease(String namespace, String nodes, int replicas, boolean settled, String message)
             throws IOException {
         Command.Result result = step(layout(namespace, nodes, replicas, settled), 202);
 
@@ -61,7 +64,7 @@ class HelmScaleDownTest {
 
     @ParameterizedTest
     @CsvSource({"409, false", "403, false", "503, true"})
-    void reportsARejectionAndRetriesOnlyATemporaryOne(int status, boolean retried) throws IOException {
+    void reportsARejectedRequestAndRetriesOnlyOnStatus503(int status, boolean retried) throws IOException {
         String output =
                 step(layout("shop", "0=ACTIVE 1=ACTIVE", 1, true), status).output();
 

@@ -31,8 +31,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Scales a cluster of processes that run with the chart's arguments and files. The pods' names resolve to the loopback
- * address, and each pod has ports of its own.
+ * Tests the scaling of a cluster of processes that run with the chart's arguments and files. The pods' names resolve to
+ * the loopback address, and each pod has ports of its own.
  */
 @EnabledOnOs(
         value = OS.LINUX,

@@ -18,7 +18,7 @@ import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Verifies what the chart renders, and what it rejects, when the number of nodes changes. */
+/** Tests the Helm chart's manifests and upgrade checks when the number of nodes changes. */
 @EnabledOnOs(
         value = OS.LINUX,
         architectures = "amd64",
@@ -39,7 +39,7 @@ class HelmScalingTest {
 
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 5", "5, 3"})
-    void scalingOutdatesNoPod(int initial, int nodes) {
+    void changingTheNodeCountLeavesThePodTemplateUnchanged(int initial, int nodes) {
         RenderedChart created = RenderedChart.withValuesFile(VALUES, "nodes=" + initial);
         RenderedChart scaled = RenderedChart.withValuesFile(VALUES, "nodes=" + nodes, "initialNodes=" + initial);
 
@@ -51,7 +51,7 @@ class HelmScalingTest {
     }
 
     @Test
-    void everyPodOfAScaledClusterJoinsThroughAnotherOne() {
+    void everyPodOfAScaledClusterJoinsThroughAnotherPod() {
         RenderedChart chart = RenderedChart.withValuesFile(
                 VALUES + "settings: {spring.config.additional-location: /own/}", "nodes=3", "initialNodes=1");
         String join = "assent.cluster.join=http://tx-%d.tx-nodes.shop.svc.cluster.local:8080";
@@ -91,7 +91,7 @@ class HelmScalingTest {
             false | 5 | 3@7 | nodes=3 initialNodes=3
             true  | 3 |     | nodes=3
             """)
-    void acceptsSafeUpgrades(boolean earlierChart, int pods, String permit, String values) throws IOException {
+    void acceptsAnUpgradeThatKeepsInitialNodesAndRemovesOnlyDrainedNodes(boolean earlierChart, int pods, String permit, String values) throws IOException {
         JsonNode upgraded =
                 upgrade(installed(earlierChart, pods, permit), values).statefulSet();
 
@@ -108,7 +108,7 @@ class HelmScalingTest {
             false | 5 | 3@6 | nodes=3 initialNodes=3 | deploy/helm/scale-down shop tx 3
             true  | 3 |     | nodes=5 initialNodes=3 | First upgrade with nodes=3
             """)
-    void rejectsUnsafeUpgrades(boolean earlierChart, int pods, String permit, String values, String message) {
+    void rejectsAnUpgradeThatChangesInitialNodesOrScalesWithoutPreparation(boolean earlierChart, int pods, String permit, String values, String message) {
         assertThatThrownBy(() -> upgrade(installed(earlierChart, pods, permit), values))
                 .hasMessageContaining(message);
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Verifies how the chart turns a values file into the coordinator's arguments and volumes. */
+/** Tests how the chart turns a values file into the coordinator's arguments and volumes. */
 @EnabledOnOs(
         value = OS.LINUX,
         architectures = "amd64",
@@ -57,7 +57,7 @@ class HelmValuesTest {
     }
 
     @Test
-    void settingsAcceptTheNestedKeysThatSetCreates() {
+    void settingsAcceptNestedKeysFromHelmsSetOption() {
         assertThat(RenderedChart.withValuesFile(SHARED_SECRET, "settings.assent.log.retention=48h")
                         .arguments())
                 .contains("--assent.log.retention=48h");
@@ -109,7 +109,7 @@ class HelmValuesTest {
     }
 
     @Test
-    void rolesNeedNoSharedSecret() {
+    void clientsWithRolesAreRenderedWithoutASharedSecret() {
         RenderedChart chart = RenderedChart.withValuesFile(ROLES_ONLY + """
                 twoPerson: true
                 jwt: {issuer-uri: "https://login.example", audience: assent, roles: {on-call: OPERATOR}}
@@ -151,7 +151,7 @@ class HelmValuesTest {
     }
 
     @Test
-    void everyPemBundleIsReloaded() {
+    void everyPemBundleIsConfiguredToReloadOnUpdate() {
         assertThat(RenderedChart.withValuesFile(SHARED_SECRET + "tls: {certificate: rest-tls}")
                         .arguments())
                 .contains(

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies {@code deploy/jvm.options} and the options that {@code deploy/unpack} derives from it. */
+/** Tests {@code deploy/jvm.options} and the options that {@code deploy/unpack} derives from it. */
 class JvmOptionsTest {
 
     private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath();

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** Verifies that the alerts fire under the right conditions and link to instructions for operators. */
+/** Tests that the alerts fire under the right conditions and link to instructions for operators. */
 class MonitoringTest {
 
     private static final Path PROMETHEUS = Path.of("..", "deploy", "prometheus");

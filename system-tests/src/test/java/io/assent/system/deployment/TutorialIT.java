@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Builds and tests the two projects of the {@link Tutorial}, starts them and runs the tutorial's curl commands. Only the ports
- * differ from the page.
+ * Tests that the tutorial works as written. The test builds and tests the two projects of the {@link Tutorial}, starts
+ * them and runs the tutorial's curl commands. Only the ports differ from the page.
  *
- * <p>The projects declare only Spring Boot's starters, H2, the SDK and its test support. Maven builds them offline. It can resolve only
- * the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
+ * <p>The projects declare only Spring Boot's starters, H2, the SDK and its test support. Maven builds them offline. It
+ * can resolve only the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
  */
 @SystemTest
 class TutorialIT {

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the example of the page on actions, and runs it with a coordinator and an unreliable payment provider. */
+/**
+ * Tests the example of the manual's page on actions. The example is compiled from the page, and runs with a coordinator
+ * and an unreliable payment provider.
+ */
 @SystemTest
 class ActionsPageIT {
 
@@ -73,7 +76,7 @@ class ActionsPageIT {
     }
 
     @Test
-    void orderIsCapturedBeforeTheResponse() {
+    void theCardPaymentIsCapturedBeforeTheOrderRequestReturns() {
         assertThat(order("valid").statusCode()).isEqualTo(200);
 
         assertThat(provider.holdsOf("valid")).containsExactly(State.CAPTURED);
@@ -89,7 +92,7 @@ class ActionsPageIT {
     }
 
     @Test
-    void refusedCaptureFailsTheInitiatorAndNeedsAttention() {
+    void aRejectedPaymentCaptureFailsTheRequestAndFlagsTheTransactionForAnOperator() {
         assertThat(order(PaymentProvider.EXPIRED).statusCode()).isEqualTo(500);
 
         Polling.until(

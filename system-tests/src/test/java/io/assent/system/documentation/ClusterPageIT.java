@@ -25,8 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Starts the three-node cluster of the manual from the page's code blocks, and commits a transaction. Only host names,
- * ports and directories are replaced.
+ * Tests that the manual's cluster setup works as written. The test starts the three-node cluster of the manual from the
+ * page's code blocks, and commits a transaction. Only host names, ports, directories and the election timeouts differ
+ * from the page.
  */
 @SystemTest
 class ClusterPageIT {

@@ -13,7 +13,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Verifies that the configuration page matches the property metadata that the compiler generates. A property without a
+ * Tests that the configuration page matches the property metadata that the compiler generates. A property without a
  * description fails the test. {@code -Dassent.docs=write} regenerates the page.
  */
 class ConfigurationPageTest {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the example clients from the documentation, unmodified. */
+/** Tests the manual's curl client and Python participant, unmodified, against a coordinator process. */
 @SystemTest
 class DocumentedClientsIT {
 
@@ -71,7 +71,7 @@ class DocumentedClientsIT {
     }
 
     @Test
-    void curlClientCommits() throws Exception {
+    void theCurlExampleCommitsAnOrderAndSellsTheStock() throws Exception {
         String output = order("commit");
 
         assertThat(output.lines())
@@ -81,7 +81,7 @@ class DocumentedClientsIT {
     }
 
     @Test
-    void curlClientAborts() throws Exception {
+    void theCurlExampleAbortsAnOrderAndReleasesTheStock() throws Exception {
         String output = order("abort");
 
         assertThat(output).contains("\"outcome\":\"ABORTED\"").contains("changed my mind");

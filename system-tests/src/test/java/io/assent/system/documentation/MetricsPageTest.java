@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the metrics reference with the main sources and with the meters of the releases. */
+/** Tests that the metrics reference lists every metric in the main sources and every released tag. */
 class MetricsPageTest {
 
     private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks a sample of the protocol models in {@code docs/internals/models} exhaustively with Spin. */
+/** Tests a sample of the protocol models in {@code docs/internals/models} with the Spin model checker. */
 @SystemTest
 @Sampled
 class ModelsTest {
@@ -25,7 +25,7 @@ class ModelsTest {
     private static final int SAMPLED_MODELS = 3;
 
     @Test
-    void theRulesHoldInEveryModelAndEveryMutantBreaksThem() throws IOException {
+    void everyModelSatisfiesItsInvariantsAndEveryMutatedModelViolatesThem() throws IOException {
         new RequiredProgram("spin", "spin").assumeInstalled();
         new RequiredProgram("gcc", "build-essential").assumeInstalled();
 

@@ -25,7 +25,7 @@ final class PageExample {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```(java|sql|properties)\n(.*?)^```");
 
-    /** The libraries of the samples that an example has only if it asks for them. */
+    /** The libraries of the samples that an example has only if it lists them. */
     private static final Pattern OPTIONAL = Pattern.compile(
             "jpa|hibernate|spring-data|boot-data|spring-orm|aspect|validat|actuator|health|micrometer-(core|metrics|jakarta)"
                     + "|cache|caffeine|lettuce|netty|reactor|kafka|modulith");

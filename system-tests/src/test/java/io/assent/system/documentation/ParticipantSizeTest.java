@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Verifies the documented size of the example participant that does not use the SDK. */
+/** Tests the documented size of the example participant that does not use the SDK. */
 class ParticipantSizeTest {
 
     @Test

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the examples of the pages on files, caches, messages and several databases, and runs them. */
+/** Tests the manual's examples for files, caches, messages and several databases by compiling and running them. */
 @SystemTest
 class ResourcePagesIT {
 
@@ -71,7 +71,7 @@ class ResourcePagesIT {
     }
 
     @Test
-    void anInvoiceFileIsWrittenOnlyWithItsRow() throws IOException {
+    void anInvoiceFileIsWrittenOnlyIfTheTransactionCommits() throws IOException {
         Path root = directory.resolve("invoices");
         start("files", "", "--assent.files.root=" + root);
 
@@ -83,7 +83,7 @@ class ResourcePagesIT {
     }
 
     @Test
-    void aCachedPriceChangesOnlyWithItsRow() throws IOException {
+    void aCachedPriceChangesOnlyIfTheTransactionCommits() throws IOException {
         new RequiredProgram("redis-server", "redis-server").assumeInstalled();
         try (RedisServer redis = new RedisServer(directory)) {
             redis.start();
@@ -105,7 +105,7 @@ class ResourcePagesIT {
     }
 
     @Test
-    void aMessageIsSentOnlyWithItsRow() throws IOException {
+    void aKafkaMessageIsSentOnlyIfTheTransactionCommits() throws IOException {
         try (KafkaBroker kafka = new KafkaBroker()) {
             start("messages", "kafka|modulith", kafka.argument());
 

@@ -28,8 +28,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Halts and restarts each bank at one crash point after another while both transfer money. Every transaction must end
- * with one outcome everywhere, and no row may stay locked.
+ * Tests that transfers stay atomic when a bank crashes. The test halts and restarts each bank at one crash point after
+ * another while both transfer money. Every transaction must end with one outcome everywhere, and no row may stay
+ * locked.
  */
 @SystemTest
 @Sampled

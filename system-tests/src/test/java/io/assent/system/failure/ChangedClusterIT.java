@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 import org.springframework.web.client.RestClient;
 
-/** Tests what can happen to a cluster after it has been changed: lost data, new addresses, dead nodes and a restore. */
+/** Tests that a cluster with added nodes or groups handles lost data, new addresses, dead nodes and a restore. */
 @FullTierTest
 class ChangedClusterIT {
 
@@ -59,7 +59,7 @@ class ChangedClusterIT {
     }
 
     @Test
-    void nodesRecoverFromLostFilesAndLeaveForGood() throws IOException {
+    void idempotencyKeysSurviveDataLossOnANodeNodeReplacementAndShrinking() throws IOException {
         growToThreeNodesAndThreeGroups();
         nodes.awaitEvenLeaders();
         assertThat(nodes.member("n2").log()).content().contains("Installed the leader's snapshot");
@@ -72,7 +72,7 @@ class ChangedClusterIT {
 
     /** With a complete log, the leader can replicate to the empty node before the planner reaches it. */
     @Test
-    void aMemberIsNotDisplacedByANodeWithItsId() throws IOException {
+    void aNodeCannotJoinWithTheIdOfARunningMember() throws IOException {
         nodes = new ChangingCluster(directory, TestJars.coordinator().program());
         Server first = nodes.start("n1", nodes.addressesOf("n1"));
         nodes.awaitReady();
@@ -93,7 +93,7 @@ class ChangedClusterIT {
     }
 
     @Test
-    void aNewClusterSpreadsItsReplicasOverZonesWithoutARequest() {
+    void aNewClusterSpreadsItsReplicasOverZonesAutomatically() {
         Map<String, String> zones = Map.of("n1", "a", "n2", "b", "n3", "c", "n4", "c");
         zones.forEach((id, zone) -> {
             List<String> arguments = new ArrayList<>(nodes.listing("n1", "n2", "n3", "n4"));
@@ -118,7 +118,7 @@ class ChangedClusterIT {
     private void rejoinsAfterLosingItsData(String id) throws IOException {
         nodes.kill(nodes.member(id));
         FileSystemUtils.deleteRecursively(nodes.dataOf(id));
-        assertRefuses(id, nodes.listing("n1", "n2", "n3"), "This node has no data");
+        assertStartupFails(id, nodes.listing("n1", "n2", "n3"), "This node has no data");
         Server alone = nodes.start(id, nodes.addressesOf(id));
         assertThat(alone.awaitExit(Timeouts.CONDITION)).as(alone::logTail).isTrue();
         assertThat(alone.log()).content().contains("a running cluster lists it as a member");
@@ -130,7 +130,7 @@ class ChangedClusterIT {
     private void fetchesALostCatalogAndAnnouncesANewUrl(String id) throws IOException {
         nodes.kill(nodes.member(id));
         Files.delete(nodes.dataOf(id).resolve("catalog"));
-        assertRefuses(id, nodes.addressesOf(id), "the file \"catalog\" is missing or older");
+        assertStartupFails(id, nodes.addressesOf(id), "the file \"catalog\" is missing or older");
         nodes.changeUrl(id);
         Server moved = nodes.startJoining(id);
         nodes.awaitReady();
@@ -151,7 +151,7 @@ class ChangedClusterIT {
         nodes.request("DELETE", NODES + dead + "?force=true", "");
         assertThat(nodes.awaitSettled().groups())
                 .allSatisfy(group -> assertThat(group.nodes()).containsExactly("n1", "n2", replacement));
-        assertRefuses(dead, nodes.addressesOf(dead), "has been removed from the cluster");
+        assertStartupFails(dead, nodes.addressesOf(dead), "has been removed from the cluster");
         nodes.verifyKeys();
     }
 
@@ -163,14 +163,14 @@ class ChangedClusterIT {
             nodes.remove(id);
             assertThat(nodes.dataOf(id).resolve("raft")).isEmptyDirectory();
         }
-        assertRefuses(leaving[0], nodes.addressesOf(leaving[0]), "has been removed from the cluster");
+        assertStartupFails(leaving[0], nodes.addressesOf(leaving[0]), "has been removed from the cluster");
         nodes.start(remaining, nodes.addressesOf(remaining));
         nodes.addKeys(10);
         nodes.verifyKeys();
     }
 
     @Test
-    void backupsOfAChangedClusterRestoreItsSlotsAndKeys() throws IOException {
+    void backupsTakenAfterAddingGroupsRestoreEveryIdempotencyKey() throws IOException {
         nodes.start("n1", nodes.addressesOf("n1"));
         nodes.awaitReady();
         nodes.addKeys(40);
@@ -183,7 +183,7 @@ class ChangedClusterIT {
             Files.copy(backups.resolve(group), stale.resolve(group));
         }
 
-        assertRefuses("r1", restoring(stale), "do not fit together: slot");
+        assertStartupFails("r1", restoring(stale), "do not fit together: slot");
         nodes.start("r1", restoring(backups));
         nodes.awaitReady();
         nodes.verifyKeys();
@@ -219,7 +219,7 @@ class ChangedClusterIT {
         assertThat(response.body()).contains(obstacle);
     }
 
-    private void assertRefuses(String id, List<String> arguments, String reason) {
+    private void assertStartupFails(String id, List<String> arguments, String reason) {
         Server node = nodes.start(id, arguments);
         assertThat(node.awaitExit(Timeouts.CONDITION)).as(node::logTail).isTrue();
         assertThat(node.logTail()).contains("APPLICATION FAILED TO START", reason);

@@ -39,8 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.web.client.RestClientException;
 
 /**
- * Runs the sample shop's orders over PostgreSQL, MariaDB, a directory, Redis, Kafka and an unreliable payment provider,
- * under all protocols, while both services and the coordinators are killed.
+ * Tests that orders stay atomic when servers crash. The test runs the sample shop's orders over PostgreSQL, MariaDB, a
+ * directory, Redis, Kafka and an unreliable payment provider, under all protocols, while both services and the
+ * coordinators are killed.
  */
 @FullTierTest
 class CheckoutIT {
@@ -94,7 +95,7 @@ class CheckoutIT {
     }
 
     @Test
-    void everyOrderIsCompleteOrAbsentEverywhere() throws IOException {
+    void everyOrderTakesEffectInAllResourcesOrNoneWhileServersAreKilled() throws IOException {
         List<String> customers =
                 IntStream.range(0, CLIENTS).mapToObj(i -> "customer" + i).toList();
         customers.forEach(shop::openAccount);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.web.client.RestClientException;
 
-/** Calls that time out while they wait for a row must not keep that row locked afterwards (rule P12). */
+/** Tests that calls that time out while they wait for a row do not keep that row locked afterwards (rule P12). */
 @FullTierTest
 class ContendedRowIT {
 
@@ -35,7 +35,7 @@ class ContendedRowIT {
     private LocalCluster cluster;
 
     @Test
-    void aRowIsAvailableAgainLongBeforeTheDeadlineOfTheCallsThatTimedOut() throws Exception {
+    void timedOutCallsReleaseTheirRowLockBeforeTheTransactionDeadline() throws Exception {
         cluster = new LocalCluster(
                 TestJars.coordinator().program(),
                 TestJars.bank().program("-Dspring.http.clients.read-timeout=2s", "-Dassent.initiator.timeout=1h"),

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Halts and restarts a coordinator at one crash point after another while both banks transfer money. Every transaction
- * must end with one outcome everywhere, and no row may stay locked.
+ * Tests that transfers stay atomic when a coordinator crashes. The test halts and restarts a coordinator at one crash
+ * point after another while both banks transfer money. Every transaction must end with one outcome everywhere, and no
+ * row may stay locked.
  */
 @SystemTest
 @Sampled

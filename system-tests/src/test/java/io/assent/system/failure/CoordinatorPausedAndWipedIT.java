@@ -25,9 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Pauses the leader for ten seconds while two banks transfer money. A follower then loses its acceptor state, and later
- * all of its data. The other coordinators continue, and their record of the wiped node keeps it out of the cluster
- * until it joins as a new replica.
+ * Tests that a cluster survives a paused leader and a follower's loss of data. The test pauses the leader for ten
+ * seconds while two banks transfer money. A follower then loses its acceptor state, and later all of its data. The
+ * other coordinators continue, and their record of the wiped node keeps it out of the cluster until it joins as a new
+ * replica.
  */
 @FullTierTest
 class CoordinatorPausedAndWipedIT {

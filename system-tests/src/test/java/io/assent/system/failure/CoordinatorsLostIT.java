@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills all coordinators at once while two banks transfer money. The tests share one cluster. */
+/** Tests how transfers between two banks end when all coordinators are killed at once. The tests share one cluster. */
 @FullTierTest
 class CoordinatorsLostIT {
 
@@ -59,7 +59,7 @@ class CoordinatorsLostIT {
      */
     @Test
     @Tag("V")
-    void threePhaseCommitBlocksOnlyWhereEveryBankIsUncertain_V() throws Exception {
+    void threePhaseCommitBlocksOnlyIfNoBankKnowsTheDecision_V() throws Exception {
         workload = ClusterWorkload.prepare(cluster, List.of(Protocol.THREE_PHASE));
 
         workload.underLoad(() -> {
@@ -90,7 +90,7 @@ class CoordinatorsLostIT {
      * complete when the coordinators, which are also the acceptors, return.
      */
     @Test
-    void preparedBranchesWaitForTheCoordinatorsAndThenAgree() throws Exception {
+    void branchesStayPreparedUntilTheCoordinatorsReturnAndThenReachOneOutcome() throws Exception {
         workload = ClusterWorkload.prepare(cluster, List.of(Protocol.TWO_PHASE, Protocol.PAXOS_COMMIT));
         Set<String> blocked = new TreeSet<>();
 

@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests that the choice of crash points, which the Git commit ID seeds, is repeatable and omits no point over time. */
 class CrashPointSampleTest {
 
     private static final Sample WHOLE = new Sample("whole");
@@ -27,14 +28,14 @@ class CrashPointSampleTest {
     }
 
     @Test
-    void successiveCommitsVisitEveryCoordinatorPoint() {
+    void samplesOfManyGitCommitsCoverEveryCoordinatorCrashPoint() {
         assertThat(coordinatorPoints(WHOLE)).hasSize(61).doesNotHaveDuplicates();
         assertThat(commits(100).flatMap(sample -> coordinatorPoints(sample).stream()))
                 .hasSameElementsAs(coordinatorPoints(WHOLE));
     }
 
     @Test
-    void successiveCommitsVisitEveryBankPointOnEveryDatabase() {
+    void samplesOfManyGitCommitsCoverEveryBankCrashPointOnEveryDatabase() {
         for (int bank = 0; bank < BankCrashPoints.BANKS; bank++) {
             int index = bank;
             assertThat(BankCrashPoints.of(bank, WHOLE)).hasSize(46).doesNotHaveDuplicates();
@@ -44,7 +45,7 @@ class CrashPointSampleTest {
     }
 
     @Test
-    void aCommitAlwaysHasTheSameSampleEvenWhenAbbreviated() {
+    void fullAndAbbreviatedGitCommitIdsSelectTheSameCrashPoints() {
         assertThat(coordinatorPoints(new Sample("79a2395")))
                 .isEqualTo(coordinatorPoints(new Sample("79a2395abcdef")))
                 .isNotEqualTo(coordinatorPoints(new Sample("92eda31")));

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills banks and their PostgreSQL and MariaDB servers in the middle of commits. The tests share one cluster. */
+/**
+ * Tests that no transfer is lost when banks or their PostgreSQL and MariaDB servers are killed during commits. The
+ * tests share one cluster.
+ */
 @FullTierTest
 class DatabaseServersKilledIT {
 

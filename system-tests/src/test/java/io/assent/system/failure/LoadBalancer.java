@@ -97,9 +97,9 @@ final class LoadBalancer implements AutoCloseable {
             try {
                 sendResponse(exchange, http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray()));
             } catch (ConnectException e) {
-                sendProblem(exchange, HttpStatus.SERVICE_UNAVAILABLE, instance.name() + " takes no connection");
+                sendProblem(exchange, HttpStatus.SERVICE_UNAVAILABLE, instance.name() + " refused the connection");
             } catch (IOException e) {
-                sendProblem(exchange, HttpStatus.BAD_GATEWAY, instance.name() + " has not answered: " + e);
+                sendProblem(exchange, HttpStatus.BAD_GATEWAY, instance.name() + " did not respond: " + e);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -27,9 +27,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Partitions the network between coordinators and banks while the banks transfer money. The test isolates the leader,
- * separates the leader from one bank, and isolates a follower together with one bank. The majority side continues, and
- * the minority side reports only what it can prove. Clients reach both sides throughout.
+ * Tests that outcomes stay consistent during network partitions, while the banks transfer money. The test isolates the
+ * leader, separates the leader from one bank, and isolates a follower together with one bank. The majority side
+ * continues, and the minority side reports only outcomes that it can prove. Clients reach both sides throughout.
  */
 @Tag("U5")
 @SystemTest

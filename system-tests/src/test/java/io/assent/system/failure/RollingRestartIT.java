@@ -27,7 +27,7 @@ class RollingRestartIT {
     private LocalCluster cluster;
 
     @Test
-    void tenRollingRestartsAbortNothing() throws Exception {
+    void tenRollingRestartsAbortNoTransferAndLogNoError() throws Exception {
         createCluster("-Dassent.cluster.groups=2");
 
         RollingRestarts.run(cluster, 10 * cluster.coordinators().size());

@@ -27,8 +27,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Grows a cluster from one node to three and five, doubles its groups, and replaces its first nodes, while banks transfer
- * money under all protocols and coordinators are killed after the durable steps of each change.
+ * Tests that scaling loses no transfer and no idempotency key. Each test grows a cluster from one node to three and
+ * five, doubles its groups, and replaces its first nodes, while banks transfer money under all protocols and
+ * coordinators are killed after the durable steps of each change.
  */
 @SystemTest
 @Sampled
@@ -91,14 +92,14 @@ class ScalingIT {
     private boolean killsAll;
 
     @Test
-    void moneyIsConservedAndKeysKeepTheirTransactions() throws Exception {
+    void scalingPreservesBalancesAndIdempotencyKeysWhenSingleNodesCrash() throws Exception {
         changeUnderLoad();
     }
 
     /** The source, the target and the planner all lose their memory, whichever of them has executed the step. */
     @Test
     @FullTierTest
-    void theSameHoldsIfEveryNodeIsKilledAfterEachStep() throws Exception {
+    void scalingPreservesBalancesAndIdempotencyKeysWhenAllNodesCrashAtOnce() throws Exception {
         killsAll = true;
         changeUnderLoad();
     }

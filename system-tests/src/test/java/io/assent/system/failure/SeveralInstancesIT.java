@@ -26,9 +26,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs each bank as two instances on one database, behind a round-robin load balancer (rule P9). One bank uses
- * PostgreSQL and the other MariaDB. While customers transfer money, the test performs a rolling restart of all
- * instances and then permanently kills one instance of each bank after its vote. No transfer may be lost.
+ * Tests services that have several instances. The setup runs each bank as two instances on one database, behind a
+ * round-robin load balancer (rule P9). One bank uses PostgreSQL and the other MariaDB. While customers transfer money,
+ * the test performs a rolling restart of all instances and then permanently kills one instance of each bank after its
+ * vote. No transfer may be lost.
  *
  * <p>Each instance is restarted once by default, or fifty times with {@code -Dassent.restarts=50}.
  */

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts the sample shop on H2 and places two orders. {@link CheckoutIT} adds database servers, load and crashes. */
+/**
+ * Tests a paid and a declined order in the sample shop on H2. {@link CheckoutIT} adds database servers, load and
+ * crashes.
+ */
 @SystemTest
 class ShopIT {
 
@@ -33,7 +36,7 @@ class ShopIT {
     private CheckoutCluster cluster;
 
     @Test
-    void anOrderTakesEffectEverywhereAndADeclinedOneNowhere() throws IOException {
+    void aPaidOrderChangesEveryResourceAndADeclinedOrderChangesNone() throws IOException {
         CheckoutCluster.Programs programs = new CheckoutCluster.Programs(
                 Timeouts.withSlowElections(TestJars.coordinator().program()),
                 Timeouts.withLongServiceTimeouts(TestJars.bank().program()),

@@ -18,7 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Upgrades clusters that a release has created, and grows them while the banks of that release transfer money. */
+/**
+ * Tests that a cluster created by a release can be upgraded and grown while the banks of that release transfer money.
+ */
 @FullTierTest
 class UpgradedGrowthIT {
 
@@ -35,7 +37,7 @@ class UpgradedGrowthIT {
 
     @ParameterizedTest
     @MethodSource("clusters")
-    void anUpgradedClusterGrows(Release release, int size) throws Exception {
+    void anUpgradedClusterAddsNodesAndGroupsWithoutLosingTransfers(Release release, int size) throws Exception {
         String[] first = IntStream.rangeClosed(1, size).mapToObj(i -> "n" + i).toArray(String[]::new);
         try (ChangingCluster nodes =
                 new ChangingCluster(directory, TestJars.coordinator().program())) {

@@ -43,7 +43,7 @@ final class SecuredCluster implements AutoCloseable {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-    final PrivateAuthority authority;
+    final PrivateCertificateAuthority authority;
     final SecretFiles secrets;
     final List<Server> coordinators = new ArrayList<>();
     final List<Server> banks = new ArrayList<>();
@@ -57,7 +57,7 @@ final class SecuredCluster implements AutoCloseable {
     SecuredCluster(Path directory) throws IOException {
         this.directory = directory;
         this.servers = new ServerGroup(directory);
-        this.authority = new PrivateAuthority(directory.resolve("certificates"));
+        this.authority = new PrivateCertificateAuthority(directory.resolve("certificates"));
         Set<String> holders = new HashSet<>(CLIENTS.keySet());
         holders.add(PARTICIPANTS);
         this.secrets = new SecretFiles(directory.resolve("secrets"), holders);

@@ -54,7 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Verifies the threat model of the manual, and that a {@link SecuredCluster} commits while its credentials change. */
+/** Tests the threat model of the manual, and that a {@link SecuredCluster} commits while its credentials change. */
 @SystemTest
 @Rotating
 class SecuredClusterIT {
@@ -130,7 +130,7 @@ class SecuredClusterIT {
         }
     }
 
-    /** Returns what was intercepted: all of it, each header alone, and the unbound signature in place of the bound. */
+    /** Returns the intercepted headers: all together, each alone, and the unbound signature in place of the bound. */
     private static List<Map<String, String>> interceptedCredentials() throws Exception {
         Map<String, String> all = intercept();
         List<Map<String, String>> variants = new ArrayList<>(List.of(all));
@@ -248,7 +248,7 @@ class SecuredClusterIT {
     }
 
     @Test
-    void pinnedParticipantCannotBeClaimedByAnotherEndpoint() {
+    void rejectsABranchWhoseEndpointIsNotTheParticipantsConfiguredHost() {
         HttpResponse<String> response =
                 commitAsShop("bank-b", cluster.banks.getFirst().url() + ENDPOINT);
 
@@ -267,7 +267,7 @@ class SecuredClusterIT {
     }
 
     @Test
-    void noRoleAndNothingInterceptedCanSendAMessageToAParticipant() throws Exception {
+    void participantRejectsMessagesWithClientSecretsOrInterceptedCredentials() throws Exception {
         List<Map<String, String>> credentials = interceptedCredentials();
         credentials.add(Map.of());
         SecuredCluster.CLIENTS.keySet().forEach(client -> credentials.add(cluster.as(client)));
@@ -283,7 +283,7 @@ class SecuredClusterIT {
     }
 
     @Test
-    void holderOfTheParticipantSecretCanOnlyInquire() {
+    void theParticipantSecretAuthorizesOnlyStateInquiriesFromPeers() {
         String endpoint = cluster.banks.getFirst().url() + ENDPOINT;
         String signature = BearerToken.of(cluster.secrets.secret(SecuredCluster.PARTICIPANTS))
                 .derive("assent-peer " + endpoint)
@@ -299,7 +299,7 @@ class SecuredClusterIT {
 
     /** {@code RouteAccessTest} in the coordinator tries the same routes with each role's own secret. */
     @Test
-    void nothingInterceptedOpensARouteOfTheCoordinator() throws Exception {
+    void coordinatorRejectsInterceptedCredentialsOnEveryProtectedRoute() throws Exception {
         URI coordinator = cluster.coordinators.getFirst().url();
         JsonNode paths = JsonMapper.shared()
                 .readTree(cluster.send("GET", coordinator + "/v3/api-docs", "", Map.of())

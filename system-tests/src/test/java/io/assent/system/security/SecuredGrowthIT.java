@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Changes a cluster whose nodes use TLS and roles. */
+/** Tests that a cluster with TLS and roles can replace a node and add a group. */
 @FullTierTest
 class SecuredGrowthIT {
 

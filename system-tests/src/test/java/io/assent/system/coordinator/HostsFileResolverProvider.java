@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Configuration;
  * Resolves host names for one process from a file that a test can change at any time. Each line holds a name and an
  * address.
  */
-public final class HostsInAFile extends InetAddressResolverProvider {
+public final class HostsFileResolverProvider extends InetAddressResolverProvider {
 
     /** The system property that holds the path of the file. */
     static final String FILE_PROPERTY = "assent.test.hosts";

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the parsing of the demo's protocol and database options. */
-class DemoTest {
+class DemoOptionsTest {
 
     private static String nameOf(Protocol protocol) {
         return protocol.name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -37,21 +37,21 @@ class DemoTest {
         assertThatThrownBy(() -> Demo.protocol("four-phase"))
                 .isInstanceOf(DemoException.class)
                 .hasMessageContainingAll(
-                        Arrays.stream(Protocol.values()).map(DemoTest::nameOf).toArray(String[]::new));
+                        Arrays.stream(Protocol.values()).map(DemoOptionsTest::nameOf).toArray(String[]::new));
     }
 
     @Test
-    void scriptListsEveryProtocolAndEngine() throws IOException {
+    void theDemoScriptListsEveryProtocolAndDatabaseEngine() throws IOException {
         assertThat(Files.readString(Path.of("..", "demo")))
                 .contains("PROTOCOLS=\""
-                        + Arrays.stream(Protocol.values()).map(DemoTest::nameOf).collect(Collectors.joining(" ")) + '"')
+                        + Arrays.stream(Protocol.values()).map(DemoOptionsTest::nameOf).collect(Collectors.joining(" ")) + '"')
                 .contains("ENGINES=\""
                         + Arrays.stream(Engine.values()).map(Engine::toString).collect(Collectors.joining(" ")) + '"');
     }
 
     @ParameterizedTest
     @CsvSource({"postgres, POSTGRES, POSTGRES", "postgres+mariadb, POSTGRES, MARIADB", "mariadb+h2, MARIADB, H2"})
-    void acceptsOneEnginePerBankOrOneForBoth(String option, Engine bankA, Engine bankB) {
+    void acceptsOneDatabaseEnginePerBankOrASharedEngine(String option, Engine bankA, Engine bankB) {
         assertThat(Databases.parse(option, Path.of("database")).engines()).containsExactly(bankA, bankB);
     }
 

@@ -13,10 +13,11 @@ import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
 import org.junit.jupiter.api.Test;
 
-class PeerTest {
+/** Tests the HTTP code of the benchmark that compares Assent with Narayana's REST-AT coordinator. */
+class NarayanaComparisonHttpTest {
 
     @Test
-    void participants_speak_both_protocols_on_one_connection() throws IOException {
+    void participantsServeAssentAndRestAtRequestsOnOneConnection() throws IOException {
         try (InProcessParticipants participants = new InProcessParticipants();
                 HttpCalls http = new HttpCalls(1)) {
             URI one = participants.base().resolve("one");
@@ -36,7 +37,7 @@ class PeerTest {
     }
 
     @Test
-    void a_request_ends_where_its_length_says() throws IOException {
+    void requestParserReadsTheBodyOnlyUpToItsContentLength() throws IOException {
         ByteArrayInputStream input = new ByteArrayInputStream(
                 "PUT /a HTTP/1.1\r\nHost: b\r\ncontent-LENGTH: 2\r\n\r\nokGET /a HTTP/1.1\r\n\r\n"
                         .getBytes(StandardCharsets.US_ASCII));
@@ -51,7 +52,7 @@ class PeerTest {
     }
 
     @Test
-    void links_are_found_by_their_relation() throws IOException {
+    void findsALinkHeaderByItsExactRelation() throws IOException {
         List<String> headers = List.of(
                 "<http://127.0.0.1:1/tx/1>; rel=\"terminator\"",
                 "<http://127.0.0.1:1/tx/1/v>; rel=\"volatile-participant\", <http://127.0.0.1:1/tx/1/d>;rel=\"durable-participant\"");

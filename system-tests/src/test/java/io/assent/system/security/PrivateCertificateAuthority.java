@@ -16,13 +16,13 @@ import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 /** A certificate authority that is run with OpenSSL, as an operator would. Its certificates are for 127.0.0.1. */
-final class PrivateAuthority {
+final class PrivateCertificateAuthority {
 
     private static final RequiredProgram OPENSSL = new RequiredProgram("openssl", "openssl");
 
     private final Path directory;
 
-    PrivateAuthority(Path directory) throws IOException {
+    PrivateCertificateAuthority(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory);
         request("ca", "-addext", "keyUsage=critical,keyCertSign");
     }

@@ -13,21 +13,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that the loops count every attempt once. Durations are not asserted. */
-class LoopTest {
+/**
+ * Tests that the load generators count every attempt once. An open loop sends at a fixed rate, and a closed loop has a
+ * fixed number of callers.
+ */
+class LoadLoopTest {
 
-    private static final Attempt GOOD = new Attempt(Attempt.COMMITTED, null, 1);
-    private static final Duration SHORT = Duration.ofMillis(200);
+    private static final Attempt COMMITTED = new Attempt(Attempt.COMMITTED, null, 1);
+    private static final Duration WINDOW = Duration.ofMillis(200);
 
     @Test
-    void an_open_loop_sends_what_its_rate_says_whatever_becomes_of_it() {
+    void openLoopKeepsItsRequestRateWhenRequestsFail() {
         Set<Long> numbers = ConcurrentHashMap.newKeySet();
         Workload workload = number -> {
             numbers.add(number);
-            return number % 2 == 0 ? GOOD : new Attempt("overloaded", null, 1);
+            return number % 2 == 0 ? COMMITTED : new Attempt("overloaded", null, 1);
         };
 
-        OpenLoop.Result result = new OpenLoop(workload, 500, 10_000).run(SHORT, SHORT);
+        OpenLoop.Result result = new OpenLoop(workload, 500, 10_000).run(WINDOW, WINDOW);
 
         assertThat(numbers).hasSize(200);
         assertThat(result.window().tally().committed()).isEqualTo(50);
@@ -36,44 +39,44 @@ class LoopTest {
     }
 
     @Test
-    void an_open_loop_counts_arrivals_that_it_does_not_send() {
+    void openLoopCountsEveryArrivalAsSentOrDroppedAtTheInFlightLimit() {
         AtomicInteger sent = new AtomicInteger();
         Workload workload = number -> {
             sent.incrementAndGet();
-            return GOOD;
+            return COMMITTED;
         };
 
-        OpenLoop.Result result = new OpenLoop(workload, 100, 1).run(Duration.ZERO, SHORT);
+        OpenLoop.Result result = new OpenLoop(workload, 100, 1).run(Duration.ZERO, WINDOW);
 
         assertThat(sent.get() + result.window().tally().count(OpenLoop.NOT_SENT))
                 .isEqualTo(20);
     }
 
     @Test
-    void a_closed_loop_has_so_many_callers_and_ends_with_the_last_attempt() {
-        AtomicInteger inside = new AtomicInteger();
-        AtomicInteger most = new AtomicInteger();
+    void closedLoopRunsTheGivenNumberOfCallersAndWaitsForThemOnClose() {
+        AtomicInteger active = new AtomicInteger();
+        AtomicInteger maxActive = new AtomicInteger();
         AtomicLong ended = new AtomicLong();
-        CountDownLatch all = new CountDownLatch(3);
+        CountDownLatch allStarted = new CountDownLatch(3);
         Workload workload = number -> {
-            most.accumulateAndGet(inside.incrementAndGet(), Math::max);
-            all.countDown();
-            await(all);
-            inside.decrementAndGet();
+            maxActive.accumulateAndGet(active.incrementAndGet(), Math::max);
+            allStarted.countDown();
+            await(allStarted);
+            active.decrementAndGet();
             // Block briefly, like a real request. Callers that never block would starve the other threads.
             LockSupport.parkNanos(1);
-            return GOOD;
+            return COMMITTED;
         };
 
         Measured measured;
         try (ClosedLoop loop = new ClosedLoop(workload, 3, (attempt, at) -> ended.incrementAndGet())) {
-            await(all);
+            await(allStarted);
             // Each caller may still report one attempt from before the window, so a fourth lies within it.
             measured = loop.measureDuring(() -> awaitIncrease(ended, 4), beginning -> Map.of("figure", beginning ? 1.0 : 4.0));
         }
 
-        assertThat(most).hasValue(3);
-        assertThat(inside).hasValue(0);
+        assertThat(maxActive).hasValue(3);
+        assertThat(active).hasValue(0);
         assertThat(measured.tally().committed()).isPositive().isLessThanOrEqualTo(ended.get());
         assertThat(measured.change("figure")).isEqualTo(3);
     }

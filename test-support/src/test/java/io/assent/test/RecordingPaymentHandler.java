@@ -9,7 +9,7 @@ import org.springframework.stereotype.Component;
 
 /** An action handler that records its calls. For the card "closed", confirm and cancel fail permanently. */
 @Component("payment")
-class Payment implements ActionHandler<String, String> {
+class RecordingPaymentHandler implements ActionHandler<String, String> {
 
     final List<String> calls = new CopyOnWriteArrayList<>();
 

@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 
 /** Tests the parsers for the output of other programs. */
-class ReadingTest {
+class ProcessOutputParsingTest {
 
     @Test
-    void a_list_of_cores_has_single_ones_and_ranges() {
+    void parsesACpuListWithSingleCoresAndRanges() {
         assertThat(Pinning.parseList("0-2,5")).containsExactly(0, 1, 2, 5);
         assertThat(Pinning.parseList("7")).containsExactly(7);
     }
 
     @Test
-    void the_total_of_a_histogram_is_its_live_bytes() {
+    void readsTheLiveBytesFromTheTotalOfAHeapHistogram() {
         String histogram = """
                  num     #instances         #bytes  class name (module)
                 -------------------------------------------------------
@@ -28,7 +28,7 @@ class ReadingTest {
     }
 
     @Test
-    void series_of_a_metric_are_added_up() {
+    void sumsAllSeriesOfAPrometheusMetric() {
         Metrics metrics = Metrics.parse("""
                 # HELP assent_phase_seconds Time
                 assent_phase_seconds_sum{phase="deciding"} 1.5
@@ -43,13 +43,13 @@ class ReadingTest {
     }
 
     @Test
-    void a_status_has_fields() {
+    void readsAFieldOfAProcessStatusAndFailsIfItIsMissing() {
         assertThat(Footprint.field("Name:\tjava\nThreads:\t41\n", "Threads")).isEqualTo(41);
         assertThatThrownBy(() -> Footprint.field("Name:\tjava\n", "Threads")).hasMessageContaining("Threads");
     }
 
     @Test
-    void the_time_of_a_process_is_its_own_and_that_of_its_ended_children() {
+    void cpuTimeOfAProcessIncludesItsExitedChildren() {
         String stat = "4711 (a (b) c) S 1 4711 4711 0 -1 4194560 900 80000 0 3 120 30 4000 500 20 0 1 0 1234 5 6 7";
 
         assertThat(ProcessTree.ticks(stat)).isEqualTo(4650);

@@ -16,12 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A coordinator client with crash points before and after the requests that affect a transaction. */
-final class CrashingCoordinators implements CoordinatorClient {
+final class CrashingCoordinatorClient implements CoordinatorClient {
 
     private final CoordinatorClient client;
     private final CrashPoints points;
 
-    CrashingCoordinators(CoordinatorClient client, CrashPoints points) {
+    CrashingCoordinatorClient(CoordinatorClient client, CrashPoints points) {
         this.client = client;
         this.points = points;
     }

@@ -15,10 +15,11 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class StageTest {
+/** Tests the figures that the benchmark stages compute from their raw measurements. */
+class StageFiguresTest {
 
     @Test
-    void what_another_process_counted_becomes_a_slice() {
+    void computesRateLatencyAndCpuPerTransferFromTheOutputOfAJtaRun() {
         TransferSlice slice = TransferSlice.of(
                 JtaTransfers.RunResult.parse("500 12.500 1 java.sql.SQLException: no connection"),
                 2,
@@ -30,7 +31,7 @@ class StageTest {
     }
 
     @Test
-    void peers_are_compared_with_as_many_callers_in_the_same_round() {
+    void comparesThroughputWithNarayanaAtTheSameCallerCountAndRound() {
         PeerFigures figures = new PeerFigures();
         for (int[] rates : new int[][] {{60, 10}, {30, 10}, {100, 25}}) {
             figures.add(new PeerFigures.Cell(PeerFixture.Approach.SDK, 64), transactions(rates[0]));
@@ -51,7 +52,7 @@ class StageTest {
     }
 
     @Test
-    void a_cluster_is_warm_with_the_first_window_near_its_later_rate() {
+    void warmUpEndsWithTheFirstWindowAtEightyPercentOfTheWarmThroughput() {
         PeerFigures figures = new PeerFigures();
         PeerFigures.Cell cell = new PeerFigures.Cell(PeerFixture.Approach.SDK, 256);
         figures.add(cell, transactions(100));
@@ -64,7 +65,7 @@ class StageTest {
     }
 
     @Test
-    void a_failover_is_divided_by_the_logs_of_all_nodes_and_the_first_commit_of_the_new_leader() {
+    void derivesTheFailoverPhasesFromNodeLogsAndTheNewLeadersFirstCommit() {
         Elections elections = new Elections(List.of(
                 "2026-01-01T00:00:01.000Z INFO n1: changes role from  FOLLOWER to CANDIDATE at term 0",
                 "2026-01-01T00:00:01.100Z INFO n1: changes role from CANDIDATE to LEADER at term 1",
