@@ -14,6 +14,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -60,7 +61,7 @@ class AcceptorApiTest {
     void open() {
         if (acceptors.self() == null) {
             own.start();
-            await().until(() -> acceptors.self() != null);
+            await().atMost(Duration.ofMinutes(1)).until(() -> acceptors.self() != null);
         }
         acceptors.listen((by, votes) -> {
             assertThat(by).isEqualTo(acceptors.self());

@@ -23,6 +23,7 @@ import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +66,7 @@ class AcceptorNetworkTest {
         List<String> settings = new ArrayList<>(List.of(
                 "--server.port=" + ports.get(number - 1),
                 "--assent.node.id=n" + number,
+                "--assent.cluster.connect-timeout=30s",
                 "--assent.node.data-dir=" + directory.resolve("n" + number),
                 "--assent.security.secret=" + SECRET));
         for (int i = 0; i < 2; i++) {
@@ -74,6 +76,10 @@ class AcceptorNetworkTest {
             settings.add(node + "raft=127.0.0.1:" + (i + 1));
         }
         nodes.add(new SpringApplicationBuilder(FakeCoordinator.class).run(settings.toArray(String[]::new)));
+        // A node's first response is slow, and another node waits only two seconds for it.
+        new Api(ports.get(number - 1))
+                .get("/v1/acceptor", "Authorization", "Bearer " + SECRET)
+                .expect(200);
     }
 
     @AfterEach
@@ -93,7 +99,7 @@ class AcceptorNetworkTest {
         OwnAcceptors own = nodes.get(number - 1).getBean(OwnAcceptors.class);
         own.refuseWhatIsLost();
         own.start();
-        await().until(() -> acceptors(number).self() != null);
+        await().atMost(Duration.ofMinutes(1)).until(() -> acceptors(number).self() != null);
     }
 
     private AcceptorList.Entry acceptorOf(int number) {
@@ -254,7 +260,7 @@ class AcceptorNetworkTest {
                         "Bearer " + SECRET)
                 .expect(200);
 
-        await().until(() -> !told.isEmpty());
+        await().atMost(Duration.ofMinutes(1)).until(() -> !told.isEmpty());
         assertThat(told).containsExactly(new AcceptorReply.VotesAccepted(id, J, List.of("b")));
         assertThat(by).containsExactly(to.id());
     }

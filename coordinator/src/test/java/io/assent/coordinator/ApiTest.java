@@ -18,7 +18,7 @@ import org.springframework.test.context.TestConstructor;
 @SpringBootTest(
         classes = FakeCoordinator.class,
         webEnvironment = WebEnvironment.RANDOM_PORT,
-        properties = {"assent.cluster.hold=300ms", "assent.limits.wait-default=2s"})
+        properties = {"assent.cluster.hold=100ms", "assent.limits.wait-default=2s"})
 @ExtendWith(FreshGroup.class)
 @TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
 @interface ApiTest {}

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
-import org.springframework.test.context.TestPropertySource;
 
 /** Backing a group up, and choosing its leader. */
 @ApiTest
-@TestPropertySource(properties = "assent.cluster.hold=100ms")
 class BackupTest {
 
     private static final String SNAPSHOT = "/v1/cluster/groups/0/snapshot";

@@ -79,6 +79,10 @@ class ClusterChangeTest {
     @DynamicPropertySource
     static void start(DynamicPropertyRegistry registry) {
         OTHER.start();
+        // WireMock's first response is slow, and a node waits only two seconds for a report.
+        otherHosts();
+        new Api(OTHER.port()).post(CATALOG, "{}").expect(200);
+        registry.add("assent.cluster.connect-timeout", () -> "30s");
         registry.add("assent.node.data-dir", directory::toString);
     }
 
@@ -131,7 +135,7 @@ class ClusterChangeTest {
         assertThat(states(layoutIn(api.delete(NODES + "/n2?force=true").expect(202))))
                 .containsExactly("ACTIVE", "REMOVING");
 
-        await().pollInterval(Duration.ofMillis(10))
+        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10))
                 .untilAsserted(
                         () -> assertThat(states(layoutIn(api.get(LAYOUT)))).containsExactly("ACTIVE"));
         assertAudited(output, "An operator removes a node: node=n2 force=true");
@@ -145,7 +149,7 @@ class ClusterChangeTest {
         assertThat(accepted.slotsToMove()).isEqualTo(SlotRange.SLOTS / 2);
         assertThat(accepted.groups()).map(LayoutView.Group::slots).containsExactly(SlotRange.SLOTS, 0);
         // The fake node never opens the new group.
-        await().pollInterval(Duration.ofMillis(10)).untilAsserted(() -> {
+        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10)).untilAsserted(() -> {
             assertThat(api.get(LAYOUT).expect(200).text("/waitingFor")).isEqualTo("group 1 has no leader");
             assertThat(meters.get("assent.cluster.slots.moving").gauge().value())
                     .isEqualTo(accepted.slotsToMove());

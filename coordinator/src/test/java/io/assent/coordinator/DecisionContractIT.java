@@ -8,6 +8,7 @@ import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,12 +60,13 @@ class DecisionContractIT extends SingleNodeFixture {
 
         Api.Reply decided = api.post(path(id, "commit"), "{'branches':[" + branch("slow") + "],'await':'DECISION'}");
         assertThat(decided.expect(200).text("/state")).isEqualTo("COMMITTING");
-        Api.Reply waited = api.post(path(other, "commit"), "{'branches':[" + branch("slow") + "],'wait':'PT1S'}");
+        api.post(path(other, "commit"), "{'branches':[" + branch("slow") + "],'wait':'PT0S'}");
+        awaitState(other, "COMMITTING");
+        Api.Reply waited = api.post(path(other, "commit"), "{'branches':[" + branch("slow") + "],'wait':'PT0.2S'}");
         assertThat(waited.expect(200).text("/state")).isEqualTo("COMMITTING");
 
         participant.recovers("slow", "COMMIT");
-        await().atMost(PATIENCE)
-                .until(() -> api.get("/v1/transactions/" + id).text("/state").equals("COMMITTED"));
+        awaitState(id, "COMMITTED");
     }
 
     @Test
@@ -72,6 +74,9 @@ class DecisionContractIT extends SingleNodeFixture {
         participant.isSilent("mute", "PREPARE");
         String id = begin();
 
+        api.post(path(id, "commit"), "{'branches':[" + branch("mute") + "],'wait':'PT0S'}")
+                .expect(202);
+        awaitState(id, "PREPARING");
         Api.Reply reply = api.post(path(id, "commit"), "{'branches':[" + branch("mute") + "],'wait':'PT0.2S'}");
 
         assertThat(reply.expect(202).body().path("outcome").isNull()).isTrue();
@@ -148,10 +153,17 @@ class DecisionContractIT extends SingleNodeFixture {
     @Test
     void aVoteThatIsMissingAtTheDeadlineNamesItsBranch() {
         participant.isSilent("gone", "PREPARE");
-        String id =
-                api.post("/v1/transactions", "{'timeout':'PT0.5S'}").expect(201).text("/id");
+        String id = begin();
+        String body = "{'branches':[" + branch("a") + "," + branch("gone") + "],'wait':'PT60S'}";
+        CompletableFuture<Api.Reply> commit =
+                CompletableFuture.supplyAsync(() -> api.post(path(id, "commit"), body), Thread::startVirtualThread);
 
-        Api.Reply reply = commit(id, branch("a"), branch("gone")).expect(ProblemType.TRANSACTION_ABORTED);
+        advanceToDeadline(
+                id,
+                () -> assertThat(api.get("/v1/transactions/" + id).response().body())
+                        .contains("\"vote\":\"YES\""));
+
+        Api.Reply reply = commit.join().expect(ProblemType.TRANSACTION_ABORTED);
 
         assertThat(reply.text("/reason/code")).isEqualTo("UNREACHABLE");
         assertThat(reply.text("/reason/branch")).isEqualTo("gone");
@@ -204,6 +216,7 @@ class DecisionContractIT extends SingleNodeFixture {
         String one = branch("single").replace("}", ",'onePhase':true}");
         api.post(path(id, "commit"), "{'branches':[" + one + "],'wait':'PT0.3S'}")
                 .expect(202);
+        await().atMost(PATIENCE).until(() -> participant.got(id, "single", "COMMIT_ONE_PHASE"));
 
         Api.Reply reply = api.post(path(id, "abort"), "").expect(202);
 
@@ -259,6 +272,10 @@ class DecisionContractIT extends SingleNodeFixture {
                     .body();
             assertThat(committed.findValuesAsString("protocol")).contains("TWO_PHASE", "THREE_PHASE", "PAXOS_COMMIT");
         }
+    }
+
+    private void awaitState(String id, String state) {
+        await().atMost(PATIENCE).until(() -> api.get("/v1/transactions/" + id).text("/state"), state::equals);
     }
 
     private boolean needsSomebody(String id) {

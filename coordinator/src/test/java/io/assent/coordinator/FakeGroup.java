@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -65,6 +66,7 @@ final class FakeGroup implements Group {
     private volatile long staleMillis;
     private volatile boolean caughtUp = true;
     private volatile boolean settles;
+    private volatile BooleanSupplier winsElection = () -> false;
     private volatile Runnable whenLookedThrough = () -> {};
 
     /** A replica of a group, on this node and these others. */
@@ -91,6 +93,7 @@ final class FakeGroup implements Group {
         staleMillis = 0;
         caughtUp = true;
         settles = false;
+        winsElection = () -> false;
         whenLookedThrough = () -> {};
     }
 
@@ -141,6 +144,19 @@ final class FakeGroup implements Group {
         leadership = newLeadership;
     }
 
+    /** Makes this node the leader at the first leadership check for which the condition holds. */
+    void becomeLeaderWhen(BooleanSupplier condition) {
+        winsElection = condition;
+    }
+
+    @Override
+    public boolean isLedHere() {
+        if (winsElection.getAsBoolean()) {
+            leads(new Log.Leadership(TERM, self, true));
+        }
+        return Group.super.isLedHere();
+    }
+
     void isLedBy(String node) {
         leads(new Log.Leadership(TERM, node, false));
     }
@@ -152,6 +168,13 @@ final class FakeGroup implements Group {
     /** Every request is answered so. */
     void answers(LeaderAnswer answer) {
         answers = () -> CompletableFuture.completedFuture(answer);
+    }
+
+    void answers(LeaderAnswer first, LeaderAnswer later) {
+        answers = () -> {
+            answers(later);
+            return CompletableFuture.completedFuture(first);
+        };
     }
 
     void answersNothing() {

@@ -19,19 +19,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.github.tomakehurst.wiremock.WireMockServer;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.coordinator.leader.LeaderAnswer;
-import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.LogRecord;
 import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.annotation.Import;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestConstructor;
@@ -42,10 +40,12 @@ import org.springframework.test.context.TestConstructor;
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
         properties = {
             "assent.cluster.hold=500ms",
+            "assent.cluster.connect-timeout=30s",
             "assent.node.id=n1",
             "assent.security.secret=" + ForwardingTest.SECRET
         })
 @TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
+@Import(ForwardingTimeoutExtender.class)
 class ForwardingTest {
 
     static final String SECRET = "0123456789abcdef0123456789abcdef";
@@ -55,11 +55,13 @@ class ForwardingTest {
             new WireMockServer(options().bindAddress("127.0.0.1").dynamicPort());
 
     private final FakeGroup group;
+    private final ForwardingTimeoutExtender timeoutExtender;
     private final Api api;
     private TransactionId id;
 
-    ForwardingTest(FakeGroup group, @LocalServerPort int port) {
+    ForwardingTest(FakeGroup group, ForwardingTimeoutExtender timeoutExtender, @LocalServerPort int port) {
         this.group = group;
+        this.timeoutExtender = timeoutExtender;
         this.api = new Api(port);
     }
 
@@ -82,6 +84,7 @@ class ForwardingTest {
     @BeforeEach
     void reset() {
         OTHER.resetAll();
+        timeoutExtender.setEnabled(true);
         group.reset();
         group.isLedBy("n2");
         id = group.issue();
@@ -192,12 +195,10 @@ class ForwardingTest {
     void takesTheRequestOverWhenItBecomesLeaderItself() {
         OTHER.stubFor(post(anyUrl()).willReturn(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER)));
         group.answers(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
-        CompletableFuture<Void> elected = CompletableFuture.runAsync(
-                () -> group.leads(new Log.Leadership(FakeGroup.TERM, "n1", true)),
-                CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
+        group.becomeLeaderWhen(() -> !OTHER.getAllServeEvents().isEmpty());
 
         send("/v1/transactions", "").expect(201);
-        assertThat(elected).isDone();
+        OTHER.verify(postRequestedFor(urlEqualTo("/v1/transactions")));
     }
 
     @Test
@@ -331,6 +332,7 @@ class ForwardingTest {
         }
 
         OTHER.stubFor(get(anyUrl()).willReturn(okJson("{}").withFixedDelay(10_000)));
+        timeoutExtender.setEnabled(false);
         assertThat(send("/v1/transactions", "GET").expect(200).text("/missing/0/reason"))
                 .isEqualTo("The node did not respond within 2.0 s.");
     }

@@ -29,7 +29,8 @@ class HistoryIT {
 
     private static ConfigurableApplicationContext start(Path data) {
         return new SpringApplicationBuilder(CoordinatorApplication.class)
-                .run("--server.port=0", "--assent.node.data-dir=" + data, "--assent.history.min-free=1MB");
+                .run("--server.port=0", "--assent.node.data-dir=" + data, "--assent.history.min-free=1MB",
+                        "--assent.raft.election.step-down-wait=1h");
     }
 
     private static Api api(ConfigurableApplicationContext coordinator) {

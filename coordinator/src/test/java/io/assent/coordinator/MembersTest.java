@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
-import org.springframework.test.context.TestPropertySource;
 
 /** What a node that has lost its data asks of the leaders of its groups. */
 @ApiTest
-@TestPropertySource(properties = "assent.cluster.hold=100ms")
 class MembersTest {
 
     private static final String PATH = "/v1/cluster/members";

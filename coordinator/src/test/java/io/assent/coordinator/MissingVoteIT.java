@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
+import io.assent.coordinator.leader.Delivery;
 import io.assent.launcher.Ports;
 import io.assent.protocol.api.ProblemType;
 import java.util.LinkedHashMap;
@@ -16,8 +17,11 @@ import org.springframework.boot.test.web.server.LocalServerPort;
 /** A client whose transaction aborts for want of a vote reads what the coordinator knows of the reason. */
 class MissingVoteIT extends SingleNodeFixture {
 
-    MissingVoteIT(@LocalServerPort int port) {
+    private final Delivery delivery;
+
+    MissingVoteIT(@LocalServerPort int port, Delivery delivery) {
         super(port);
+        this.delivery = delivery;
     }
 
     /** What endpoints do instead of replying, and what is said of it. */
@@ -41,14 +45,17 @@ class MissingVoteIT extends SingleNodeFixture {
 
     @Test
     void aVoteThatIsMissingSaysWhatItsEndpointDid() {
-        Map<String, String> troubles = troubles();
-        Map<String, String> ids = new LinkedHashMap<>();
-        troubles.keySet().forEach(endpoint -> ids.put(endpoint, commitWith(endpoint)));
-
-        troubles.forEach((endpoint, did) -> {
-            String path = "/v1/transactions/" + ids.get(endpoint);
-            await().atMost(PATIENCE).until(() -> api.get(path).text("/outcome").equals("ABORTED"));
-            Api.Reply reply = api.post(path + "/commit", "").expect(ProblemType.TRANSACTION_ABORTED);
+        troubles().forEach((endpoint, did) -> {
+            String id = commitWith(endpoint);
+            String path = "/v1/transactions/" + id;
+            advanceToDeadline(id, () -> {
+                Api.Reply current = api.get(path);
+                assertThat(current.text("/branches/0/vote")).isEqualTo("YES");
+                String problem = delivery.obstacle(endpoint);
+                assertThat(problem == null ? current.text("/branches/1/lastError") : problem)
+                        .contains(did);
+            });
+            Api.Reply reply = api.post(path + "/commit", "{'await':'DECISION'}").expect(ProblemType.TRANSACTION_ABORTED);
             assertThat(reply.text("/reason/code")).isEqualTo("UNREACHABLE");
             assertThat(reply.text("/reason/branch")).isEqualTo("lost");
             assertThat(reply.text("/reason/message"))
@@ -59,8 +66,7 @@ class MissingVoteIT extends SingleNodeFixture {
 
     /** Asks for commit of one branch that votes, and one at this endpoint. */
     private String commitWith(String endpoint) {
-        String id =
-                api.post("/v1/transactions", "{'timeout':'PT3S'}").expect(201).text("/id");
+        String id = begin();
         api.post(
                         "/v1/transactions/" + id + "/commit",
                         "{'wait':'PT0S','branches':[{'participant':'a','endpoint':'" + participant.endpoint()

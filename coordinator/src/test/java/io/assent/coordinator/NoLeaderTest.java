@@ -3,7 +3,6 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.LeaderAnswer;
-import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -11,17 +10,14 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.test.context.TestPropertySource;
 
 /** A node without a leader for the group holds a request, tries by itself, and then says that it may be repeated. */
 @ApiTest
-@TestPropertySource(properties = "assent.cluster.hold=2s")
 class NoLeaderTest {
 
     private final FakeGroup group;
@@ -42,26 +38,23 @@ class NoLeaderTest {
     void aHeldRequestIsAnsweredAsSoonAsThereIsALeader() {
         group.hasNoLeader();
         group.answers(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
-        CompletableFuture<Void> elected = CompletableFuture.runAsync(
-                () -> group.leads(new Log.Leadership(FakeGroup.TERM, "n1", true)),
-                CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS));
+        AtomicInteger leadershipChecks = new AtomicInteger();
+        group.becomeLeaderWhen(() -> leadershipChecks.incrementAndGet() > 1);
 
         api.post("/v1/transactions", "").expect(201);
 
-        assertThat(elected).isDone();
+        assertThat(leadershipChecks).hasValueGreaterThan(1);
     }
 
     @Test
     void aLeaderThatJustLostItsTermIsTriedAgain() {
-        group.answers(LeaderAnswer.Plain.LEADER_CHANGED);
-        CompletableFuture<Void> gained = CompletableFuture.runAsync(
-                () -> group.answers(
-                        new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true)),
-                CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS));
+        group.answers(
+                LeaderAnswer.Plain.LEADER_CHANGED,
+                new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
 
         api.post("/v1/transactions", "").expect(201);
 
-        assertThat(gained).isDone();
+        assertThat(group.asked()).hasSize(2);
     }
 
     @ParameterizedTest

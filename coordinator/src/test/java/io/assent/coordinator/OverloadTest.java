@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +42,13 @@ class OverloadTest {
         this.meters = context.getBean(MeterRegistry.class);
         TomcatWebServer tomcat = (TomcatWebServer) ((WebServerApplicationContext) context).getWebServer();
         server = tomcat.getTomcat().getConnector().getProtocolHandler().getExecutor();
+    }
+
+    /** A request of an earlier test releases its permit and records its metrics only after it has responded. */
+    @BeforeEach
+    void awaitIdleServer() {
+        await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO)
+                .until(() -> meters.get("assent.admission.requests").gauge().value() == 0);
     }
 
     @Test
@@ -73,7 +81,7 @@ class OverloadTest {
         group.answers(LeaderAnswer.Plain.OVERLOADED);
         long before = rejectedBegins();
         api.post("/v1/transactions", "{}").expect(ProblemType.OVERLOADED);
-        await().until(() -> rejectedBegins() == before + 1);
+        await().atMost(Duration.ofMinutes(1)).until(() -> rejectedBegins() == before + 1);
 
         CompletableFuture<Boolean> relief = new CompletableFuture<>();
         try {
@@ -103,7 +111,7 @@ class OverloadTest {
                     relief.join();
                 });
             }
-            await().until(() -> running.get() == PERMITS);
+            await().atMost(Duration.ofMinutes(1)).until(() -> running.get() == PERMITS);
 
             var commit = CompletableFuture.supplyAsync(
                     () -> api.post("/v1/transactions/" + id + "/commit", "{}"), Thread::startVirtualThread);

@@ -229,7 +229,7 @@ class RestoredClusterIT {
                 .map(protocol -> commit(nodes.api(1), begin(nodes.api(1), protocol), "late"))
                 .toList();
         String undecided = nodes.api(1)
-                .post("/v1/transactions", "", "Idempotency-Key", "payment-1")
+                .post("/v1/transactions", "{'timeout':'10m'}", "Idempotency-Key", "payment-1")
                 .expect(201)
                 .text("/id");
         beginWork();
@@ -273,7 +273,7 @@ class RestoredClusterIT {
                             .equals("COMMITTED"));
         }
         nodes.api(3)
-                .post("/v1/transactions", "", "Idempotency-Key", "payment-1")
+                .post("/v1/transactions", "{'timeout':'10m'}", "Idempotency-Key", "payment-1")
                 .expect(ProblemType.EXPIRED);
         for (String protocol : PROTOCOLS) {
             awaitBegin(protocol);

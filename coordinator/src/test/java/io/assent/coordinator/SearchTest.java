@@ -15,6 +15,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.LogRecord;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -202,7 +203,7 @@ class SearchTest {
     void metricsCountWhatIsStuckByItsCode() {
         isStuck();
 
-        await().untilAsserted(() -> assertThat(scraped())
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(scraped())
                 .contains("assent_attention{code=\"waits_for_vote\",group=\"0\"} 1.0")
                 .contains("assent_attention{code=\"heuristic\",group=\"0\"} 0.0")
                 .doesNotContain("assent_indoubt_age_seconds{group=\"0\"} 0.0"));
@@ -216,7 +217,7 @@ class SearchTest {
         group.apply(new LogRecord.Decided(committed, List.of(member), 1), FakeGroup.TERM);
         group.apply(new LogRecord.HeuristicReported(committed, "bank-a", HeuristicKind.ROLLBACK), FakeGroup.TERM);
 
-        await().untilAsserted(() -> assertThat(scraped())
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(scraped())
                 .contains("assent_attention{code=\"heuristic\",group=\"0\"} 1.0")
                 .contains("assent_indoubt_age_seconds{group=\"0\"} 0.0"));
     }

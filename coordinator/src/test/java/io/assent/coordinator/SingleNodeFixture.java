@@ -2,9 +2,13 @@ package io.assent.coordinator;
 
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.leader.SteadyClock;
 import io.assent.protocol.Protocol;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import org.awaitility.core.ConditionFactory;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,12 +19,20 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestConstructor;
+import org.springframework.test.context.bean.override.convention.TestBean;
 
 /** Runs one real coordinator and a scripted participant for each test class, and builds requests to them. */
 @SpringBootTest(
         classes = CoordinatorApplication.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
-        properties = {"assent.limits.branches=3", "assent.log.open-transactions=" + SingleNodeFixture.OPEN})
+        properties = {
+            "assent.limits.branches=3",
+            "assent.log.open-transactions=" + SingleNodeFixture.OPEN,
+            "assent.delivery.connect-timeout=30s",
+            "assent.delivery.request-timeout=60s",
+            // Ratis makes a leader step down after a JVM pause that is longer than this.
+            "assent.raft.election.step-down-wait=1h"
+        })
 @TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
 @DirtiesContext
 @AutoConfigureMetrics
@@ -30,14 +42,23 @@ abstract class SingleNodeFixture {
 
     static final Duration PATIENCE = Duration.ofSeconds(90);
 
+    private static final AdjustableTime TIME = new AdjustableTime();
+
     @TempDir
     private static Path directory;
 
     static ScriptedParticipant participant;
     final Api api;
 
+    @TestBean
+    SteadyClock steadyClock;
+
     SingleNodeFixture(int port) {
         this.api = new Api(port);
+    }
+
+    static SteadyClock steadyClock() throws NoSuchMethodException {
+        return TIME.newClock();
     }
 
     @DynamicPropertySource
@@ -59,6 +80,28 @@ abstract class SingleNodeFixture {
     @AfterAll
     static void stop() {
         participant.close();
+    }
+
+    /**
+     * Moves the coordinator's clock to the deadline of a transaction, and waits for the abort.
+     *
+     * @param precondition assertions that must hold before the deadline is reached
+     */
+    void advanceToDeadline(String id, ThrowingRunnable precondition) {
+        String path = "/v1/transactions/" + id;
+        long deadline = Instant.parse(api.get(path).text("/deadline")).toEpochMilli();
+        ConditionFactory polling = await().atMost(PATIENCE).pollInterval(Duration.ofMillis(20));
+        polling.untilAsserted(precondition);
+        TIME.pause();
+        try {
+            TIME.advanceMillis(deadline - 1 - steadyClock.millis());
+            // A request that was in flight during the jump counts as slow until it completes.
+            polling.untilAsserted(precondition);
+            TIME.advanceMillis(1);
+            polling.until(() -> api.get(path).text("/outcome").equals("ABORTED"));
+        } finally {
+            TIME.resume();
+        }
     }
 
     String begin() {

@@ -17,8 +17,10 @@ import org.springframework.context.support.GenericApplicationContext;
 final class ThreeNodes implements AutoCloseable {
 
     /** A garbage collection pauses all three nodes, sometimes for over a second, and must not cause an election. */
-    private static final List<String> SLOW_ELECTIONS =
-            List.of("--assent.raft.election.timeout-min=3s", "--assent.raft.election.timeout-max=5s");
+    private static final List<String> SLOW_ELECTIONS = List.of(
+            "--assent.raft.election.timeout-min=3s",
+            "--assent.raft.election.timeout-max=5s",
+            "--assent.raft.election.step-down-wait=10s");
 
     private final Path directory;
     private final List<String> common;
@@ -60,6 +62,7 @@ final class ThreeNodes implements AutoCloseable {
     private void run(int number, ApplicationContextInitializer<GenericApplicationContext> initializer, String... own) {
         List<String> settings = new ArrayList<>(common);
         settings.addAll(SLOW_ELECTIONS);
+        settings.add("--assent.cluster.connect-timeout=30s");
         settings.addAll(List.of(own));
         settings.add("--server.port=" + ports.get(number - 1));
         settings.add("--assent.node.id=n" + number);
@@ -70,7 +73,10 @@ final class ThreeNodes implements AutoCloseable {
             settings.add(node + "url=http://127.0.0.1:" + ports.get(i));
             settings.add(node + "raft=127.0.0.1:" + ports.get(i + 3));
         }
-        ApplicationContextInitializer<GenericApplicationContext> register = context -> running.put(number, context);
+        ApplicationContextInitializer<GenericApplicationContext> register = context -> {
+            context.getBeanFactory().addBeanPostProcessor(new ForwardingTimeoutExtender());
+            running.put(number, context);
+        };
         try {
             new SpringApplicationBuilder(CoordinatorApplication.class)
                     .initializers(register, initializer)

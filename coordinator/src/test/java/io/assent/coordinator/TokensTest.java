@@ -77,6 +77,8 @@ class TokensTest {
                 .willReturn(okJson("{\"issuer\":\"" + ISSUER.baseUrl() + "\",\"jwks_uri\":\"" + ISSUER.baseUrl()
                         + "/keys\",\"subject_types_supported\":[\"public\"]}")));
         ISSUER.stubFor(get("/keys").willReturn(okJson(new JWKSet(KEY.toPublicJWK()).toString())));
+        // WireMock's first response is slow, and a node waits only two seconds for the keys.
+        new Api(ISSUER.port()).get("/keys").expect(200);
     }
 
     @AfterAll

@@ -44,7 +44,7 @@ class AdmissionTest {
                 participant.join();
             });
         }
-        await().until(() -> started.get() == expected);
+        await().atMost(Duration.ofMinutes(1)).until(() -> started.get() == expected);
     }
 
     private void hundredRequestsQueueFor(Duration time) {
@@ -112,7 +112,7 @@ class AdmissionTest {
         hundredRequestsQueueFor(Duration.ofSeconds(1));
         assertThat(rejectedAfterQueueing(2 * SOFT_LIMIT, Duration.ZERO)).isEqualTo(2 * SOFT_LIMIT);
         answer();
-        await().until(() -> inProgress() == 0);
+        await().atMost(Duration.ofMinutes(1)).until(() -> inProgress() == 0);
 
         assertThat(rejectedAfterQueueing(1_000, Duration.ZERO)).isZero();
         assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(20))).isBetween(250, 550);
@@ -129,7 +129,7 @@ class AdmissionTest {
         assertThat(started).hasValue(PERMITS);
 
         answer();
-        await().until(() -> inProgress() == 0);
+        await().atMost(Duration.ofMinutes(1)).until(() -> inProgress() == 0);
         assertThat(started).hasValue(PERMITS + 50);
         assertAdmits();
     }

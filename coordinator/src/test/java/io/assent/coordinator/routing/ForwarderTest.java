@@ -29,15 +29,19 @@ class ForwarderTest {
     @Test
     @Timeout(60)
     void peerThatFreezesInTheBodyReleasesTheRequestAndItsPermit() throws Exception {
-        ClusterProperties onePermit = new Binder(new MapConfigurationPropertySource(Map.of("cluster.max-forwarded", 1)))
+        ClusterProperties onePermit = new Binder(new MapConfigurationPropertySource(Map.of("cluster.max-forwarded", "1", "cluster.connect-timeout", "30s")))
                 .bindOrCreate("cluster", ClusterProperties.class);
         Forwarder forwarder = new Forwarder(onePermit, Tls.jvmDefault("unused"));
         IncomingRequest request = new IncomingRequest("GET", "/v1/cluster", new TreeMap<>(), () -> new byte[0], false);
         try (ServerSocket peer = new ServerSocket(0, 2, InetAddress.getLoopbackAddress());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             String url = "http://127.0.0.1:" + peer.getLocalPort();
+            // The client's first request is slow, and could time out before it reaches the peer.
+            Future<?> warmedUp = threads.submit(() -> sendOneByteOfBody(peer, 1));
+            forwarder.forward(request, url, Duration.ofSeconds(30));
+            warmedUp.get();
             for (int attempt = 0; attempt < 2; attempt++) {
-                Future<?> connectionClosed = threads.submit(() -> freezeAfterHeaders(peer));
+                Future<?> connectionClosed = threads.submit(() -> sendOneByteOfBody(peer, 100));
 
                 assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofSeconds(1)))
                         .isInstanceOf(HttpTimeoutException.class);
@@ -52,8 +56,10 @@ class ForwarderTest {
     @Test
     @Timeout(60)
     void responseAboveTheSizeLimitIsDiscarded() throws Exception {
-        Forwarder forwarder =
-                new Forwarder(new Binder().bindOrCreate("cluster", ClusterProperties.class), Tls.jvmDefault("unused"));
+        ClusterProperties properties = new Binder(
+                        new MapConfigurationPropertySource(Map.of("cluster.connect-timeout", "30s")))
+                .bindOrCreate("cluster", ClusterProperties.class);
+        Forwarder forwarder = new Forwarder(properties, Tls.jvmDefault("unused"));
         IncomingRequest request = new IncomingRequest("GET", "/v1/cluster", new TreeMap<>(), () -> new byte[0], false);
         HttpServer peer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         peer.createContext("/", exchange -> {
@@ -74,12 +80,14 @@ class ForwarderTest {
         }
     }
 
-    private static byte[] freezeAfterHeaders(ServerSocket peer) throws IOException {
+    /** Responds with the first byte of a body, and then waits until the client closes the connection. */
+    private static byte[] sendOneByteOfBody(ServerSocket peer, int contentLength) throws IOException {
+        String response = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: " + contentLength + "\r\n\r\n{";
         try (Socket connection = peer.accept()) {
             assertThat(connection.getInputStream().read()).isEqualTo('G');
             connection
                     .getOutputStream()
-                    .write("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{".getBytes(StandardCharsets.US_ASCII));
+                    .write(response.getBytes(StandardCharsets.US_ASCII));
             return connection.getInputStream().readAllBytes();
         }
     }
