@@ -4,6 +4,7 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.transport.BearerToken;
 import io.assent.transport.RotatingSecret;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,10 +58,10 @@ public final class Callers {
      *     or if two-person resolution is enabled although callers are not identified individually
      */
     public static Callers of(SecurityProperties properties, SslBundles bundles) {
-        return of(properties, bundles, System::nanoTime);
+        return of(properties, bundles, System::nanoTime, IssuerKeys.TIMEOUT);
     }
 
-    static Callers of(SecurityProperties properties, SslBundles bundles, LongSupplier nanos) {
+    static Callers of(SecurityProperties properties, SslBundles bundles, LongSupplier nanos, Duration issuerTimeout) {
         RotatingSecret shared =
                 RotatingSecret.of("assent.security.secret", properties.secret(), properties.secretFile(), nanos);
         List<Client> clients = ClientReader.read(properties.clients(), nanos);
@@ -88,7 +89,7 @@ public final class Callers {
                     "Identify the operators with assent.security.clients or assent.security.jwt, and remove"
                             + " assent.security.secret.");
         }
-        return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt, bundles));
+        return new Callers(shared, clients, jwt == null ? null : JwtCallers.of(jwt, bundles, issuerTimeout));
     }
 
     /** Returns whether callers must authenticate. */

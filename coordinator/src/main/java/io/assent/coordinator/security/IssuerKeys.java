@@ -27,7 +27,9 @@ import org.springframework.util.StringUtils;
 /** Downloads the keys of an identity provider, after discovering their location if it is not configured. */
 final class IssuerKeys implements JWKSetSource<SecurityContext> {
 
-    private static final int TIMEOUT_MILLIS = 2_000;
+    /** The connect timeout and the read timeout of a download. */
+    static final Duration TIMEOUT = Duration.ofSeconds(2);
+
     private static final int MAX_RESPONSE_BYTES = 1024 * 1024;
 
     /** Nimbus allows two downloads per interval, however many tokens with unknown key IDs arrive. */
@@ -39,21 +41,21 @@ final class IssuerKeys implements JWKSetSource<SecurityContext> {
     private final ResourceRetriever http;
     private volatile @Nullable String location;
 
-    private IssuerKeys(String issuer, @Nullable String location, Tls tls) {
+    private IssuerKeys(String issuer, @Nullable String location, Tls tls, Duration timeout) {
         this.issuer = issuer;
         this.location = location;
         this.http = new DefaultResourceRetriever(
-                TIMEOUT_MILLIS,
-                TIMEOUT_MILLIS,
+                Math.toIntExact(timeout.toMillis()),
+                Math.toIntExact(timeout.toMillis()),
                 MAX_RESPONSE_BYTES,
                 true,
                 tls.sslContext().getSocketFactory());
     }
 
     /** Returns a cached, rate-limited source that keeps serving the last keys while the issuer is unavailable. */
-    static JWKSource<SecurityContext> cached(String issuer, SecurityProperties.Jwt properties, Tls tls) {
+    static JWKSource<SecurityContext> cached(String issuer, SecurityProperties.Jwt properties, Tls tls, Duration timeout) {
         long refresh = properties.keyRefresh().toMillis();
-        return JWKSourceBuilder.create(new IssuerKeys(issuer, properties.jwkSetUri(), tls))
+        return JWKSourceBuilder.create(new IssuerKeys(issuer, properties.jwkSetUri(), tls, timeout))
                 .cache(refresh, JWKSourceBuilder.DEFAULT_CACHE_REFRESH_TIMEOUT)
                 .refreshAheadCache(false)
                 .rateLimited(Math.min(RATE_LIMIT_INTERVAL.toMillis(), refresh / 2))

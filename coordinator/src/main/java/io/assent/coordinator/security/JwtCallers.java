@@ -2,6 +2,7 @@ package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.transport.Tls;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -52,7 +53,7 @@ final class JwtCallers {
      * @throws StartupRefusedException if the issuer or audience is missing, which would admit tokens that were issued
      *     for other applications
      */
-    static JwtCallers of(SecurityProperties.Jwt properties, SslBundles bundles) {
+    static JwtCallers of(SecurityProperties.Jwt properties, SslBundles bundles, Duration issuerTimeout) {
         String issuer = properties.issuerUri();
         String audience = properties.audience();
         if (issuer == null || audience == null) {
@@ -62,7 +63,7 @@ final class JwtCallers {
                             + " accepted.");
         }
         Tls tls = Tls.of("assent.security.jwt.ssl-bundle", properties.sslBundle(), bundles);
-        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, properties, tls))
+        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, properties, tls, issuerTimeout))
                 .jwsAlgorithms(all -> all.addAll(List.of(SignatureAlgorithm.values())))
                 .build();
         JwtTimestampValidator timestamps = new JwtTimestampValidator();

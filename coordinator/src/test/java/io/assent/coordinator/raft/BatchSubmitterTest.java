@@ -1,7 +1,7 @@
 package io.assent.coordinator.raft;
 
+import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Log.BatchId;
 import java.io.IOException;
@@ -42,8 +42,8 @@ class BatchSubmitterTest {
         submitter.append(BATCH, 1, List.of());
         engine.submitted().answer.completeExceptionally(new IOException("not the leader"));
 
-        await().untilAsserted(() -> assertThat(told).containsExactly("refused 1001"));
-        assertThat(submitter.size()).isZero();
+        eventually().untilAsserted(() -> assertThat(told).containsExactly("refused 1001"));
+        eventually().untilAsserted(() -> assertThat(submitter.size()).isZero());
     }
 
     @Test
@@ -54,7 +54,7 @@ class BatchSubmitterTest {
         assertThat(submitter.findPending(submitted.number).markAppended()).isTrue();
         submitted.answer.completeExceptionally(new IOException("not the leader"));
 
-        await().untilAsserted(() -> assertThat(told).containsExactly("unknown 1001"));
+        eventually().untilAsserted(() -> assertThat(told).containsExactly("unknown 1001"));
     }
 
     @Test
@@ -133,7 +133,7 @@ class BatchSubmitterTest {
         start();
         submitter.append(BATCH, 1, List.of());
 
-        await().untilAsserted(() -> assertThat(told).containsExactly("crashed"));
+        eventually().untilAsserted(() -> assertThat(told).containsExactly("crashed"));
     }
 
     private void start() {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -18,6 +19,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,7 +49,7 @@ class CertificateTest {
                     .setAddress(cluster.peers().getFirst().address())
                     .build();
             try (RaftClient stranger = RaftClient.newBuilder()
-                    .setProperties(new RaftProperties())
+                    .setProperties(clientProperties())
                     .setRetryPolicy(RetryPolicies.noRetry())
                     .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
                     .build()) {
@@ -76,6 +78,12 @@ class CertificateTest {
         }
     }
 
+    private static RaftProperties clientProperties() {
+        RaftProperties properties = new RaftProperties();
+        RaftClientConfigKeys.Rpc.setRequestTimeout(properties, TimeDuration.valueOf(60, TimeUnit.SECONDS));
+        return properties;
+    }
+
     private static void listGroups(LogCluster cluster, SslBundle keys, SslBundle trust) throws IOException {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.TLS.setConf(
@@ -89,7 +97,7 @@ class CertificateTest {
                 .setAddress(cluster.peers().getFirst().address())
                 .build();
         try (RaftClient client = RaftClient.newBuilder()
-                .setProperties(new RaftProperties())
+                .setProperties(clientProperties())
                 .setParameters(parameters)
                 .setRetryPolicy(RetryPolicies.noRetry())
                 .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))

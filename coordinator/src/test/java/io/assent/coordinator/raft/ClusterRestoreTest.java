@@ -39,7 +39,7 @@ class ClusterRestoreTest {
 
     private Path backups;
     private LogCluster cluster;
-    private long term;
+    private final long[] terms = new long[2];
 
     @BeforeEach
     void start() throws IOException {
@@ -47,7 +47,7 @@ class ClusterRestoreTest {
         cluster = new LogCluster(directory, 3, 2, Map.of()).startAll();
         for (int group = 0; group < 2; group++) {
             cluster.commit(group, Records.founded());
-            term = decide(group, 1);
+            terms[group] = decide(group, 1);
             backUp(group);
             decide(group, 2);
         }
@@ -64,7 +64,7 @@ class ClusterRestoreTest {
 
     /** In the term that stands, as only its leader may. */
     private Recorder.Applied decided(int group, int sequence) {
-        Node leader = cluster.node(cluster.awaitLeader(group));
+        Node leader = cluster.node(cluster.pinLeader(group));
         long present = leader.log(group).leadership().term();
         return cluster.commit(group, Records.decided(Records.id(group, present, sequence)));
     }
@@ -112,6 +112,7 @@ class ClusterRestoreTest {
         cluster.start(2, restored);
 
         for (int group = 0; group < 2; group++) {
+            long term = terms[group];
             assertThat(cluster.awaitLeader(group)).isEqualTo(2);
             assertThat(isKnown(restored, group, term, 1)).isTrue();
             assertThat(restored.log(group).state().read(Records.id(group, term, 2)))
@@ -132,7 +133,7 @@ class ClusterRestoreTest {
         cluster.stop(2);
         Node other = cluster.node(cluster.awaitLeader(1));
         assertThat(cluster.commit(1)).isNotNull();
-        assertThat(isKnown(other, 1, term, 1)).isTrue();
+        assertThat(isKnown(other, 1, terms[1], 1)).isTrue();
     }
 
     private void admit(int n, Log log) {

@@ -56,7 +56,7 @@ class DiskFullTest {
 
     @Test
     void aLeaderWithLittleRoomReportsItAndStillAppendsForget() throws IOException {
-        int tight = cluster.awaitLeader(0);
+        int tight = cluster.pinLeader(0);
         Node node = cluster.node(tight);
         assertThat(cluster.dataDir(tight).resolve("ballast")).hasSize(8L * MB);
         Path filler = fill(cluster.dataDir(tight), 14L * MB);

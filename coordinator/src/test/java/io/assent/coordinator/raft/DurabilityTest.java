@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import static io.assent.coordinator.raft.LogCluster.PATIENCE;
 import static io.assent.coordinator.raft.LogCluster.append;
+import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -53,6 +54,8 @@ class DurabilityTest {
 
             for (int group = 0; group < 3; group++) {
                 cluster.awaitLeader(group);
+                Recorder recorder = again.told(group);
+                eventually().until(() -> !recorder.all().isEmpty());
                 GroupState state = again.log(group).state();
                 assertThat(state.open()).hasSize(10);
                 assertThat(again.told(group).all()).noneMatch(Recorder.Applied.class::isInstance);
@@ -72,8 +75,11 @@ class DurabilityTest {
             Node node = cluster.node(1);
             await().atMost(PATIENCE)
                     .until(() -> node.log(0).division().getRaftLog().getStartIndex() > 40);
-            assertThat(snapshots(cluster.dataDir(1)).filter(file -> !file.endsWith(".md5")))
-                    .hasSizeBetween(1, 2);
+            // Old snapshots are deleted in the background, possibly while they are being listed.
+            eventually()
+                    .ignoreException(UncheckedIOException.class)
+                    .untilAsserted(() -> assertThat(snapshots(cluster.dataDir(1)).filter(file -> !file.endsWith(".md5")))
+                            .hasSizeBetween(1, 2));
             byte[] before = LogCluster.bytes(node, 0);
             cluster.kill(1);
 
@@ -91,7 +97,7 @@ class DurabilityTest {
     void aFollowerThatWasAwayForLongTakesTheLeadersSnapshotAsAWhole() {
         try (LogCluster cluster = new LogCluster(directory, 3, 1, SMALL).startAll()) {
             cluster.commit(0, Records.founded());
-            int away = cluster.awaitLeader(0) % 3 + 1;
+            int away = cluster.pinLeader(0) % 3 + 1;
             cluster.stop(away);
             List<TransactionId> ids = fill(cluster, 200);
             Node leader = cluster.node(cluster.awaitLeader(0));
@@ -173,7 +179,7 @@ class DurabilityTest {
         if (cluster.node(cluster.awaitLeader(0)).log(0).state().founded() == null) {
             cluster.commit(0, Records.founded());
         }
-        long term = cluster.node(cluster.awaitLeader(0)).log(0).leadership().term();
+        long term = cluster.node(cluster.pinLeader(0)).log(0).leadership().term();
         List<TransactionId> ids = new ArrayList<>();
         for (int i = 1; i <= entries; i++) {
             TransactionId id = Records.id(0, term, i);

@@ -22,9 +22,10 @@ class LeaderCrashDetectorTest {
             cluster.start(2, Map.of("election.timeout-max", "1h"));
             cluster.start(3, Map.of("election.timeout-max", "1h"));
             cluster.start(1);
+            int leader = cluster.pinLeader(0);
             cluster.awaitSameState(0, cluster.commit(0, Records.founded()).index());
 
-            long term = cluster.kill(cluster.awaitLeader(0)).log(0).leadership().term();
+            long term = cluster.kill(leader).log(0).leadership().term();
 
             await().atMost(LogCluster.PATIENCE)
                     .untilAsserted(() -> assertThat(cluster.running())

@@ -20,11 +20,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.assertj.core.api.ThrowingConsumer;
+import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
@@ -34,7 +35,6 @@ final class LogCluster implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    private static final int ATTEMPTS = 3;
     private static final AtomicLong BATCHES = new AtomicLong();
 
     private final Path directory;
@@ -43,6 +43,7 @@ final class LogCluster implements AutoCloseable {
     private final LogProperties properties;
     private final @Nullable Tls certificates;
     private final Map<Integer, Node> nodes = new HashMap<>();
+    private final Map<Integer, LeaderPin> pins = new HashMap<>();
 
     /** A running node. */
     record Node(RaftNode raft, List<Recorder> told, List<String> deaths) {
@@ -74,10 +75,13 @@ final class LogCluster implements AutoCloseable {
         this.properties = properties(settings);
     }
 
-    /** The defaults, but for these settings, with free disk space that any machine has. */
+    /** Binds the given settings over defaults that need neither a large disk nor a fast machine. */
     static LogProperties properties(Map<String, String> settings) {
         Map<String, String> map =
                 new HashMap<>(Map.of("assent.raft.space.low", "1MB", "assent.raft.space.ballast", "0"));
+        map.put("assent.raft.append.timeout", "60s");
+        // Ratis also makes a leader step down after a JVM pause of this length, even on a single node.
+        map.put("assent.raft.election.step-down-wait", "10s");
         settings.forEach((key, value) -> map.put("assent.raft." + key, value));
         return new Binder(new MapConfigurationPropertySource(map)).bindOrCreate("assent.raft", LogProperties.class);
     }
@@ -119,7 +123,7 @@ final class LogCluster implements AutoCloseable {
     Node comeBack(int n) {
         Node node = start(n);
         for (Log log : node.raft().hosted()) {
-            await().atMost(PATIENCE).until(() -> log.status().caughtUp());
+            eventually().until(() -> log.status().caughtUp());
         }
         return node;
     }
@@ -157,14 +161,21 @@ final class LogCluster implements AutoCloseable {
 
     /** Stops a node as on SIGTERM. */
     void stop(int n) {
-        nodes.remove(n).raft().close();
+        remove(n).raft().close();
     }
 
     /** Stops a node without a word to the others. */
     Node kill(int n) {
-        Node node = nodes.remove(n);
+        Node node = remove(n);
         node.raft().closeAbruptly();
         return node;
+    }
+
+    private Node remove(int n) {
+        List<LeaderPin> led = pins.values().stream().filter(pin -> pin.node() == n).toList();
+        led.forEach(LeaderPin::release);
+        pins.values().removeAll(led);
+        return nodes.remove(n);
     }
 
     Node node(int n) {
@@ -177,7 +188,7 @@ final class LogCluster implements AutoCloseable {
 
     /** The number of the node that leads a group and is ready. */
     int awaitLeader(int group) {
-        return await().pollDelay(Duration.ZERO).atMost(PATIENCE).until(() -> leader(group), n -> n > 0);
+        return eventually().until(() -> leader(group), n -> n > 0);
     }
 
     private int leader(int group) {
@@ -189,25 +200,34 @@ final class LogCluster implements AutoCloseable {
     }
 
     /**
-     * Runs checks that need one leader from start to end. A busy machine can cause an election at any time, so checks
-     * that fail across an election are repeated. Checks that cause the election themselves fail every time.
+     * Waits for a group's leader and returns its number. The running nodes keep that leader and its term until its node
+     * stops or {@link #unpinLeaders} is called. All of them must be members of the group.
      */
-    void inOneTerm(int group, ThrowingConsumer<Node> checks) {
-        for (int attempt = 1; ; attempt++) {
-            Node leader = node(awaitLeader(group));
-            Log.Leadership before = leader.log(group).leadership();
-            try {
-                assertThat(before.ready()).isTrue();
-                checks.accept(leader);
-                return;
-            } catch (AssertionError e) {
-                boolean undisturbed =
-                        before.ready() && before.equals(leader.log(group).leadership());
-                if (undisturbed || attempt == ATTEMPTS) {
-                    throw e;
-                }
-            }
+    int pinLeader(int group) {
+        if (!pins.containsKey(group)) {
+            Optional<LeaderPin> pin = eventually().until(() -> tryPin(group), Optional::isPresent);
+            pins.put(group, pin.orElseThrow());
         }
+        return pins.get(group).node();
+    }
+
+    private Optional<LeaderPin> tryPin(int group) {
+        int leader = awaitLeader(group);
+        List<GroupLog> followers = nodes.keySet().stream()
+                .filter(n -> n != leader)
+                .map(n -> node(n).log(group))
+                .toList();
+        return LeaderPin.tryPin(leader, node(leader).log(group), followers);
+    }
+
+    void unpinLeaders() {
+        pins.values().forEach(LeaderPin::release);
+        pins.clear();
+    }
+
+    /** Starts a wait that ends soon after its condition holds, and allows for a slow machine. */
+    static ConditionFactory eventually() {
+        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20)).atMost(PATIENCE);
     }
 
     static BatchId nextBatch() {
@@ -227,20 +247,18 @@ final class LogCluster implements AutoCloseable {
 
     /** Appends at whoever leads, until it is applied. */
     Recorder.Applied commit(int group, LogRecord... records) {
-        return (Recorder.Applied) await().pollDelay(Duration.ZERO)
-                .atMost(PATIENCE)
+        return (Recorder.Applied) eventually()
                 .until(() -> append(nodes.get(awaitLeader(group)), group, records), Recorder.Applied.class::isInstance);
     }
 
     /** Waits until every running node has applied up to this index, and its state is the same everywhere. */
     void awaitSameState(int group, long index) {
         for (Node node : running()) {
-            await().pollDelay(Duration.ZERO)
-                    .atMost(PATIENCE)
+            eventually()
                     .until(() -> node.log(group).appliedIndex() >= index);
         }
         // An election advances the term of each replica at a different moment.
-        await().pollDelay(Duration.ZERO).atMost(PATIENCE).untilAsserted(() -> {
+        eventually().untilAsserted(() -> {
             byte[] first = bytes(running().getFirst(), group);
             for (Node node : running()) {
                 assertThat(bytes(node, group)).isEqualTo(first);

@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -80,6 +81,9 @@ class MembershipTest {
         for (int i = 0; i < 100; i++) {
             cluster.commit(0, Records.decided(Records.id(0, 1, 10 + i)));
         }
+        for (Node node : cluster.running()) {
+            eventually().until(() -> node.log(0).machine().getLatestSnapshot() != null);
+        }
         Node back = joinAnew(victim);
 
         cluster.awaitSameState(0, cluster.commit(0).index());
@@ -106,6 +110,9 @@ class MembershipTest {
 
     @Test
     void whatALeaderHearsOfIsNotLost() {
+        leader = cluster.pinLeader(0);
+        victim = leader % 3 + 1;
+
         Log.Members answer = ask(0, victim, null);
 
         assertThat(answer.obstacle()).contains("n" + victim + " has responded within");
@@ -115,6 +122,8 @@ class MembershipTest {
 
     @Test
     void aNewReplicaComesInOnlyWhenTheLostOneHasLeft() {
+        cluster.pinLeader(0);
+
         assertThat(ask(0, victim, ReplicaId.generate("n" + victim)).obstacle())
                 .contains("n" + victim + ", which must be removed first");
     }
@@ -133,6 +142,7 @@ class MembershipTest {
         await().atMost(PATIENCE).until(() -> !old.deaths().isEmpty());
         assertThat(old.deaths().getFirst()).contains("the other nodes have removed replica n" + victim);
         old.raft().closeAbruptly();
+        cluster.pinLeader(0);
         assertThat(ask(0, victim, "n" + victim).obstacle()).contains("cannot rejoin");
     }
 

@@ -113,7 +113,16 @@ class ReplicaChangeTest {
         RaftNode first = start(1, catalog);
         await().atMost(PATIENCE).until(() -> first.voters(0).isPresent());
         Log log = first.hosted().getFirst();
-        log.append(new Log.BatchId(1), log.leadership().term(), List.of(new LogRecord.Placed(1, List.of("n1", "n2"))));
+        Recorder recorder = new Recorder();
+        log.listen(recorder);
+        LogCluster.eventually().until(() -> {
+            // An election may discard the entry, or apply it in a later term, where it has no effect.
+            Log.BatchId batch = LogCluster.nextBatch();
+            long term = log.leadership().term();
+            log.append(batch, term, List.of(new LogRecord.Placed(1, List.of("n1", "n2"))));
+            return (LogCluster.awaitTold(recorder, batch) instanceof Recorder.Applied applied && applied.term() == term)
+                    || copy.voters(0).isPresent();
+        });
         await().atMost(PATIENCE).until(() -> {
             var unused = log.handOver(any -> true);
             return copy.voters(0).isPresent();

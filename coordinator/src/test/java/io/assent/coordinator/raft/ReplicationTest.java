@@ -3,9 +3,9 @@ package io.assent.coordinator.raft;
 import static io.assent.coordinator.raft.LogCluster.PATIENCE;
 import static io.assent.coordinator.raft.LogCluster.append;
 import static io.assent.coordinator.raft.LogCluster.awaitTold;
+import static io.assent.coordinator.raft.LogCluster.eventually;
 import static io.assent.coordinator.raft.LogCluster.nextBatch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Log.BatchId;
@@ -20,13 +20,12 @@ import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.LogRecordCodec;
 import io.assent.protocol.state.TransactionStatus;
+import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -35,6 +34,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -55,6 +55,11 @@ class ReplicationTest {
         }
     }
 
+    @AfterEach
+    void unpinLeaders() {
+        cluster.unpinLeaders();
+    }
+
     @AfterAll
     void stop() {
         cluster.close();
@@ -62,39 +67,38 @@ class ReplicationTest {
 
     @Test
     void factsComeInTheOrderOfTheLogAndOfTheRecords() {
-        cluster.inOneTerm(0, leader -> {
-            Recorder told = leader.told(0);
-            long term = leader.log(0).leadership().term();
-            List<BatchId> batches = new ArrayList<>();
-            for (int i = 0; i < 20; i++) {
-                BatchId id = nextBatch();
-                batches.add(id);
-                TransactionId first = Records.id(0, term, 100 + 2L * i);
-                TransactionId second = Records.id(0, term, 101 + 2L * i);
-                leader.log(0)
-                        .append(
-                                id,
-                                term,
-                                List.of(
-                                        Records.enrolled(first),
-                                        Records.decided(first),
-                                        Records.aborted(second),
-                                        Records.decided(second)));
-            }
-            batches.forEach(id -> awaitTold(told, id));
+        Node leader = cluster.node(cluster.pinLeader(0));
+        Recorder told = leader.told(0);
+        long term = leader.log(0).leadership().term();
+        List<BatchId> batches = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            BatchId id = nextBatch();
+            batches.add(id);
+            TransactionId first = Records.id(0, term, 100 + 2L * i);
+            TransactionId second = Records.id(0, term, 101 + 2L * i);
+            leader.log(0)
+                    .append(
+                            id,
+                            term,
+                            List.of(
+                                    Records.enrolled(first),
+                                    Records.decided(first),
+                                    Records.aborted(second),
+                                    Records.decided(second)));
+        }
+        batches.forEach(id -> awaitTold(told, id));
 
-            List<Recorder.Applied> applied = told.all().stream()
-                    .filter(Recorder.Applied.class::isInstance)
-                    .map(Recorder.Applied.class::cast)
-                    .filter(event -> batches.contains(event.id()))
-                    .toList();
-            assertThat(applied).extracting(Recorder.Applied::id).containsExactlyElementsOf(batches);
-            assertThat(applied).extracting(Recorder.Applied::index).isSorted().doesNotHaveDuplicates();
-            assertThat(applied)
-                    .allSatisfy(event -> assertThat(event.facts())
-                            .containsExactly(Known.APPLIED, Known.COMMITTED, Known.ABORTED, Known.ABORTED));
-            cluster.awaitSameState(0, applied.getLast().index());
-        });
+        List<Recorder.Applied> applied = told.all().stream()
+                .filter(Recorder.Applied.class::isInstance)
+                .map(Recorder.Applied.class::cast)
+                .filter(event -> batches.contains(event.id()))
+                .toList();
+        assertThat(applied).extracting(Recorder.Applied::id).containsExactlyElementsOf(batches);
+        assertThat(applied).extracting(Recorder.Applied::index).isSorted().doesNotHaveDuplicates();
+        assertThat(applied)
+                .allSatisfy(event -> assertThat(event.facts())
+                        .containsExactly(Known.APPLIED, Known.COMMITTED, Known.ABORTED, Known.ABORTED));
+        cluster.awaitSameState(0, applied.getLast().index());
     }
 
     @Test
@@ -126,106 +130,98 @@ class ReplicationTest {
                 .filter(id -> !log.replica().equals(id))
                 .toList()
                 .getLast();
-        // Asked again, because a transfer has little time, and nobody leads for a while when it fails.
-        await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(() -> {
-            cluster.node(cluster.awaitLeader(2)).log(2).handOver(chosen::equals);
+        // A transfer is best effort, so callers repeat the request until the leader has changed.
+        eventually().until(() -> {
+            cluster.node(cluster.awaitLeader(2)).log(2).handOver(chosen::equals).toCompletableFuture().join();
             return chosen.equals(log.leadership().leader());
         });
     }
 
     @Test
     void aFollowerRefuses() {
-        cluster.inOneTerm(0, leader -> {
-            Node follower = cluster.running().stream()
-                    .filter(node -> !node.equals(leader))
-                    .findFirst()
-                    .orElseThrow();
-            ApplyResult standing = factOf(follower, Records.id(0, 1, 5_000));
+        Node leader = cluster.node(cluster.pinLeader(0));
+        Node follower = cluster.running().stream()
+                .filter(node -> !node.equals(leader))
+                .findFirst()
+                .orElseThrow();
+        ApplyResult standing = factOf(follower, Records.id(0, 1, 5_000));
 
-            Recorder.Told told = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
+        Recorder.Told told = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
 
-            assertThat(told).isInstanceOf(Recorder.Refused.class);
-            assertThat(factOf(follower, Records.id(0, 1, 5_000))).isEqualTo(standing);
-        });
+        assertThat(told).isInstanceOf(Recorder.Refused.class);
+        assertThat(factOf(follower, Records.id(0, 1, 5_000))).isEqualTo(standing);
     }
 
     @Test
     void aBatchThatIsTooLargeIsRefusedAndTheLeaderStays() {
-        cluster.inOneTerm(2, leader -> {
-            long term = leader.log(2).leadership().term();
-            var record = Records.decided(Records.id(2, term, 1));
-            var many = Collections.nCopies(Log.MAX_ENTRY_BYTES / 100, record);
-            BatchId id = nextBatch();
+        Node leader = cluster.node(cluster.pinLeader(2));
+        long term = leader.log(2).leadership().term();
+        var record = Records.decided(Records.id(2, term, 1));
+        var many = Collections.nCopies(Log.MAX_ENTRY_BYTES / 100, record);
+        BatchId id = nextBatch();
 
-            leader.log(2).append(id, term, many);
+        leader.log(2).append(id, term, many);
 
-            assertThat(awaitTold(leader.told(2), id)).isInstanceOf(Recorder.Refused.class);
-            assertThat(append(leader, 2, record)).isInstanceOf(Recorder.Applied.class);
-            assertThat(leader.log(2).leadership().term()).isEqualTo(term);
-        });
+        assertThat(awaitTold(leader.told(2), id)).isInstanceOf(Recorder.Refused.class);
+        assertThat(append(leader, 2, record)).isInstanceOf(Recorder.Applied.class);
+        assertThat(leader.log(2).leadership().term()).isEqualTo(term);
     }
 
     @Test
     void aDecisionAsLargeAsAnEntryIsApplied() {
-        cluster.inOneTerm(2, leader -> {
-            long term = leader.log(2).leadership().term();
-            List<Member> members = IntStream.range(0, 128)
-                    .mapToObj(i -> Member.of("p" + i, "http://127.0.0.1/" + "u".repeat(4_030))
-                            .withVote(Vote.YES))
-                    .toList();
-            var decision = new LogRecord.Decided(Records.id(2, term, 2), members, 1_000);
-            assertThat(LogRecordCodec.encode(List.of(decision))).hasSizeGreaterThan(Log.MAX_ENTRY_BYTES * 97 / 100);
+        Node leader = cluster.node(cluster.pinLeader(2));
+        long term = leader.log(2).leadership().term();
+        List<Member> members = IntStream.range(0, 128)
+                .mapToObj(i -> Member.of("p" + i, "http://127.0.0.1/" + "u".repeat(4_030))
+                        .withVote(Vote.YES))
+                .toList();
+        var decision = new LogRecord.Decided(Records.id(2, term, 2), members, 1_000);
+        assertThat(LogRecordCodec.encode(List.of(decision))).hasSizeGreaterThan(Log.MAX_ENTRY_BYTES * 97 / 100);
 
-            assertThat(cluster.commit(2, decision).facts()).containsExactly(Known.COMMITTED);
-        });
+        assertThat(cluster.commit(2, decision).facts()).containsExactly(Known.COMMITTED);
     }
 
     @Test
-    void aRequestThatIsNotOfTheLeadersProcessIsNotAppended() {
-        cluster.inOneTerm(1, leader -> {
-            long end = leader.log(1).division().getRaftLog().getNextIndex();
+    void aRequestThatIsNotOfTheLeadersProcessIsNotAppended() throws IOException {
+        Node leader = cluster.node(cluster.pinLeader(1));
+        long end = leader.log(1).division().getRaftLog().getNextIndex();
 
-            RaftClientReply reply = ((RaftClientAsynchronousProtocol)
-                            leader.log(1).division())
-                    .submitClientRequestAsync(RaftClientRequest.newBuilder()
-                            .setClientId(ClientId.randomId())
-                            .setServerId(leader.log(1).division().getId())
-                            .setGroupId(leader.log(1).id())
-                            .setCallId(1)
-                            .setMessage(Message.valueOf("anything"))
-                            .setType(RaftClientRequest.writeRequestType())
-                            .build())
-                    .join();
+        RaftClientReply reply = ((RaftClientAsynchronousProtocol)
+                        leader.log(1).division())
+                .submitClientRequestAsync(RaftClientRequest.newBuilder()
+                        .setClientId(ClientId.randomId())
+                        .setServerId(leader.log(1).division().getId())
+                        .setGroupId(leader.log(1).id())
+                        .setCallId(1)
+                        .setMessage(Message.valueOf("anything"))
+                        .setType(RaftClientRequest.writeRequestType())
+                        .build())
+                .join();
 
-            assertThat(reply.getException()).isInstanceOf(StateMachineException.class);
-            assertThat(leader.log(1).division().getRaftLog().getNextIndex()).isEqualTo(end);
-            assertThat(append(leader, 1)).isInstanceOf(Recorder.Applied.class);
-        });
+        assertThat(reply.getException()).isInstanceOf(StateMachineException.class);
+        assertThat(leader.log(1).division().getRaftLog().getNextIndex()).isEqualTo(end);
+        assertThat(append(leader, 1)).isInstanceOf(Recorder.Applied.class);
     }
 
     @Test
     void aNewLeaderIsReadyOnlyWhenEveryOlderEntryIsApplied() {
-        var committed = new AtomicReference<TransactionId>();
-        cluster.inOneTerm(0, first -> {
-            committed.set(Records.id(0, first.log(0).leadership().term(), 7_000));
-            assertThat(cluster.commit(0, Records.decided(committed.get())).facts())
-                    .containsExactly(Known.COMMITTED);
-        });
-        TransactionId id = committed.get();
-        Recorder.Applied last = cluster.commit(0);
-        int old = cluster.awaitLeader(0);
+        int old = cluster.pinLeader(0);
         long oldTerm = cluster.node(old).log(0).leadership().term();
+        TransactionId id = Records.id(0, oldTerm, 7_000);
+        assertThat(cluster.commit(0, Records.decided(id)).facts()).containsExactly(Known.COMMITTED);
+        Recorder.Applied last = cluster.commit(0);
+
         Node killed = cluster.kill(old);
 
-        Node leader = cluster.node(cluster.awaitLeader(0));
+        Node leader = cluster.node(cluster.pinLeader(0));
 
         assertThat(killed.told(0).all().getLast()).isEqualTo(new Recorder.Lost());
         long term = leader.log(0).leadership().term();
         assertThat(term).isGreaterThan(oldTerm);
-        assertThat(leader.told(0).all()).contains(new Recorder.Gained(term));
         assertThat(leader.log(0).appliedIndex()).isGreaterThan(last.index());
         assertThat(leader.log(0).state().lastTerm()).isGreaterThanOrEqualTo(term);
         assertThat(leader.log(0).state().read(id)).isInstanceOf(TransactionStatus.Open.class);
+        eventually().untilAsserted(() -> assertThat(leader.told(0).all()).contains(new Recorder.Gained(term)));
 
         cluster.comeBack(old);
         cluster.awaitSameState(0, leader.log(0).appliedIndex());
@@ -241,8 +237,8 @@ class ReplicationTest {
         cluster.comeBack(away);
         cluster.awaitSameState(1, applied.index());
 
-        Node leader = cluster.node(cluster.awaitLeader(1));
-        await().atMost(PATIENCE)
+        Node leader = cluster.node(cluster.pinLeader(1));
+        eventually()
                 .untilAsserted(() -> assertThat(leader.log(1).status().replicas())
                         .hasSize(3)
                         .allSatisfy(replica -> assertThat(replica.lag()).isEqualTo(0))
@@ -252,10 +248,10 @@ class ReplicationTest {
 
     @Test
     void stoppingTheLeaderHandsItsGroupsOver() {
-        int old = cluster.awaitLeader(2);
+        int old = cluster.pinLeader(2);
         cluster.stop(old);
 
-        int next = cluster.awaitLeader(2);
+        int next = cluster.pinLeader(2);
 
         assertThat(next).isNotEqualTo(old);
         assertThat(append(cluster.node(next), 2)).isInstanceOf(Recorder.Applied.class);
@@ -264,9 +260,12 @@ class ReplicationTest {
 
     @Test
     void anEntryMakesAReplicaFresh() {
+        cluster.pinLeader(0);
+        // The estimate needs a sample from before the entry. A replica has taken one when it reports caughtUp.
+        eventually().until(() -> cluster.running().stream().allMatch(node -> node.log(0).status().caughtUp()));
         Recorder.Applied applied = cluster.commit(0);
         for (Node node : cluster.running()) {
-            await().atMost(PATIENCE).until(() -> node.log(0).appliedIndex() >= applied.index());
+            eventually().until(() -> node.log(0).appliedIndex() >= applied.index());
             assertThat(node.log(0).staleMillis()).isLessThan(PATIENCE.toMillis());
         }
     }

@@ -246,7 +246,16 @@ class UncommittedEntriesTest {
 
     private void elect(int n) throws IOException {
         startElection(n);
-        until(() -> log(n).leadership().ready());
+        RaftServer.Division division = division(n);
+        until(() -> {
+            // A candidate whose vote requests time out becomes a follower. This replaces its election timeout.
+            synchronized (division) {
+                if (division.getInfo().isFollower()) {
+                    ReflectionTestUtils.invokeMethod(division, "changeToCandidate", true);
+                }
+            }
+            return log(n).leadership().ready();
+        });
     }
 
     /** Sends the request by which a leader hands over. */

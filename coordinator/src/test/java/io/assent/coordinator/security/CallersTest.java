@@ -20,7 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -42,7 +41,7 @@ class CallersTest {
     }
 
     private Callers callers(SecurityProperties.Client... clients) {
-        return Callers.of(settings(null, null, clients), new DefaultSslBundleRegistry(), nanos::get);
+        return TestSecurity.callers(settings(null, null, clients), nanos::get);
     }
 
     private static @Nullable String nameOf(@Nullable Caller caller) {
@@ -198,7 +197,7 @@ class CallersTest {
     @Test
     void sharedSecretFileRotatesWithoutARestart(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD);
-        Callers callers = Callers.of(settings(null, file), new DefaultSslBundleRegistry(), nanos::get);
+        Callers callers = TestSecurity.callers(settings(null, file), nanos::get);
 
         Files.writeString(file, NEW + "\n" + OLD + "\n");
         nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());

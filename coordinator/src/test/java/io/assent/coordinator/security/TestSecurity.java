@@ -1,8 +1,10 @@
 package io.assent.coordinator.security;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
@@ -32,7 +34,11 @@ public final class TestSecurity {
     }
 
     static Callers callers(SecurityProperties properties) {
-        return Callers.of(properties, new DefaultSslBundleRegistry());
+        return callers(properties, System::nanoTime);
+    }
+
+    static Callers callers(SecurityProperties properties, LongSupplier nanos) {
+        return Callers.of(properties, new DefaultSslBundleRegistry(), nanos, Duration.ofSeconds(60));
     }
 
     public static Credentials credentials(String... properties) {

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.stereotype.Component;
 import tools.jackson.core.JacksonException;
@@ -40,13 +41,20 @@ public final class NodeClient implements DisposableBean {
     private final Credentials credentials;
     private final Tls tls;
     private final HttpClient http;
+    private final Duration timeout;
 
+    @Autowired
     NodeClient(ClusterProperties properties, Credentials credentials, Tls tls) {
+        this(properties, credentials, tls, TIMEOUT);
+    }
+
+    NodeClient(ClusterProperties properties, Credentials credentials, Tls tls, Duration timeout) {
         if (properties.nodes().size() > 1 || properties.join() != null) {
             credentials.requireForNodes();
         }
         this.credentials = credentials;
         this.tls = tls;
+        this.timeout = timeout;
         this.http = tls.httpClient()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(properties.connectTimeout())
@@ -103,7 +111,7 @@ public final class NodeClient implements DisposableBean {
         try {
             URI target = URI.create(url + path);
             request.uri(target)
-                    .timeout(TIMEOUT)
+                    .timeout(timeout)
                     .header("Accept", "application/json")
                     .header("User-Agent", "assent-coordinator");
             credentials.forNodes().ifPresent(value -> request.header("Authorization", value));
@@ -111,7 +119,7 @@ public final class NodeClient implements DisposableBean {
                     http.sendAsync(request.build(), head -> new BoundedBody(MAX_RESPONSE_BYTES));
             // The HTTP client's own timeout ends with the headers. This one also covers the body.
             return exchange.copy()
-                    .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                     .whenComplete((response, failure) -> {
                         exchange.cancel(true);
                         tls.logIfHandshakeFailed(target, failure);

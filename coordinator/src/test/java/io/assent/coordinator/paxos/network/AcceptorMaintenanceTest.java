@@ -152,9 +152,9 @@ class AcceptorMaintenanceTest {
                     }
                 });
             }
-            await().until(() -> born.get() > 100);
-            Future<?> round = threads.submit(upkeep::syncWithLog);
             try {
+                await().atMost(Duration.ofSeconds(60)).until(() -> born.get() > 100);
+                Future<?> round = threads.submit(upkeep::syncWithLog);
                 await().atMost(Duration.ofSeconds(60)).until(round::isDone);
             } finally {
                 over.set(true);

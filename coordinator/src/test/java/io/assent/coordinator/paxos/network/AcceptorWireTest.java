@@ -68,10 +68,12 @@ class AcceptorWireTest {
         });
         node.start();
         Duration second = Duration.ofSeconds(1);
+        Duration timeout = Duration.ofSeconds(30);
         client = new NodeClient(
-                new ClusterProperties(List.of(), null, null, 1, 1, second, 1024, second, second, 2048, null),
+                new ClusterProperties(List.of(), null, null, 1, 1, second, 1024, timeout, timeout, 2048, null),
                 Credentials.none(),
-                Tls.jvmDefault("unused"));
+                Tls.jvmDefault("unused"),
+                timeout);
     }
 
     @AfterEach

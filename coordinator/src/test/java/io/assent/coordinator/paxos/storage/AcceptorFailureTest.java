@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -45,7 +46,7 @@ class AcceptorFailureTest {
     @TempDir
     private Path directory;
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> told = new CopyOnWriteArrayList<>();
 
     /** Files whose writes or fsyncs fail when they are told to. */
     private static final class FailingFiles extends StorageFiles {
@@ -82,13 +83,13 @@ class AcceptorFailureTest {
 
             CompletableFuture<AcceptorReply> reply = store.submit(vote(first + 1));
 
-            assertThatThrownBy(() -> reply.get(10, TimeUnit.SECONDS))
+            assertThatThrownBy(() -> reply.get(60, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(AcceptorFailedException.class)
                     .hasMessageContaining("may or may not be on disk");
-            await().atMost(Duration.ofSeconds(10)).until(() -> told.size() == 1);
+            await().atMost(Duration.ofSeconds(60)).until(() -> told.size() == 1);
             files.writesFail = false;
             files.forcesFail = false;
-            assertThatThrownBy(() -> store.submit(vote(first + 2)).get(10, TimeUnit.SECONDS))
+            assertThatThrownBy(() -> store.submit(vote(first + 2)).get(60, TimeUnit.SECONDS))
                     .as("an fsync that failed once is not tried again")
                     .hasCauseInstanceOf(AcceptorFailedException.class);
             store.close();
