@@ -3,7 +3,7 @@ package io.assent.coordinator.membership;
 import io.assent.coordinator.leader.StoredVersion;
 import java.io.IOException;
 
-/** A node's persisted cluster version, without a disk. */
+/** Keeps a node's cluster version in memory instead of on disk. */
 public final class InMemoryVersion implements StoredVersion {
 
     private volatile int version;

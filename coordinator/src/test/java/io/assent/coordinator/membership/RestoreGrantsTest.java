@@ -10,7 +10,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Competing restores in a cluster of five nodes. Each call of {@link #start} stands for a new process. */
+/**
+ * Tests that only one of several competing restores gets the grants of a majority of five nodes. Each call of {@link
+ * #start} simulates a new process.
+ */
 class RestoreGrantsTest {
 
     @TempDir
@@ -34,7 +37,7 @@ class RestoreGrantsTest {
     }
 
     @Test
-    void nodeThatRestartsDoesNotGrantASecondAttempt() {
+    void nodeDoesNotGrantASecondRestoreEvenAfterARestart() {
         RestoreGrants first = restoreOn("n1");
         RestoreGrants second = restoreOn("n2");
         join("n3", first);
@@ -48,7 +51,7 @@ class RestoreGrantsTest {
     }
 
     @Test
-    void repeatedAndForeignGrantsAreNotCounted() {
+    void duplicateGrantsAndGrantsOfUnknownNodesAreNotCounted() {
         RestoreGrants restoring = restoreOn("n1");
 
         join("n2", restoring);
@@ -71,7 +74,7 @@ class RestoreGrantsTest {
     }
 
     @Test
-    void nodeThatHasGrantedCannotRestore() {
+    void nodeThatHasGrantedAnotherNodesRestoreCannotStartItsOwn() {
         join("n2", restoreOn("n1"));
 
         assertThatExceptionOfType(StartupRefusedException.class)
@@ -80,7 +83,7 @@ class RestoreGrantsTest {
     }
 
     @Test
-    void nodeMayAbandonItsOwnAttemptForGood() {
+    void nodeThatAbandonsItsRestoreToGrantAnotherCannotResumeIt() {
         RestoreGrants winner = restoreOn("n1");
         restoreOn("n2");
 

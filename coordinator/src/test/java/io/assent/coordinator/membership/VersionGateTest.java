@@ -18,7 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Drives the gates of three nodes that replicate one group. Every append checks that all nodes have persisted it. */
+/**
+ * Tests raising the cluster version on three nodes that replicate one group. Every append checks that all nodes have
+ * already persisted the version.
+ */
 class VersionGateTest {
 
     private final GroupState group = new GroupState(0);
@@ -109,7 +112,7 @@ class VersionGateTest {
     }
 
     @Test
-    void upgradedClusterWaitsForTheOperator() throws IOException {
+    void upgradedClusterKeepsItsVersionUntilAnOperatorRaisesIt() throws IOException {
         assertUntouched();
 
         assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
@@ -118,7 +121,7 @@ class VersionGateTest {
     }
 
     @Test
-    void newClusterRaisesItselfOnceEveryNodeHasStarted() throws IOException {
+    void newClusterRaisesItsVersionOnceEveryNodeHasStarted() throws IOException {
         nodes.forEach(node -> node.stored.markAsNew());
         n3.down = true;
         assertUntouched();
@@ -130,7 +133,7 @@ class VersionGateTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void newNodesDoNotRaiseAClusterWithAnOlderNode(boolean stillOnEarlierRelease) throws IOException {
+    void versionIsNotRaisedAutomaticallyIfAnyNodeIsNotNew(boolean stillOnEarlierRelease) throws IOException {
         n1.stored.markAsNew();
         n2.stored.markAsNew();
         n3.earlierRelease = stillOnEarlierRelease;
@@ -139,7 +142,7 @@ class VersionGateTest {
     }
 
     @Test
-    void silenceIsNotSupport() throws IOException {
+    void refusesToRaiseTheVersionIfANodeDoesNotRespond() throws IOException {
         n3.down = true;
 
         assertThat(n1.gate.raise(ClusterVersion.LATEST)).get().asString().contains("node n3 did not respond");
@@ -148,7 +151,7 @@ class VersionGateTest {
     }
 
     @Test
-    void earlierReleaseBlocksTheRequest() throws IOException {
+    void refusesToRaiseTheVersionIfANodeRunsAnEarlierRelease() throws IOException {
         n3.earlierRelease = true;
 
         assertThat(n1.gate.raise(ClusterVersion.LATEST)).contains("node n3 supports only version 0");
@@ -157,7 +160,7 @@ class VersionGateTest {
     }
 
     @Test
-    void reportOfAnotherNodeIsNotSupport() throws IOException {
+    void refusesToRaiseTheVersionIfANodesUrlLeadsToAnotherNode() throws IOException {
         VersionGate misconfigured = new VersionGate(
                 Layouts.of("n1", 3),
                 List::of,
@@ -188,7 +191,7 @@ class VersionGateTest {
 
     @ParameterizedTest
     @CsvSource({"1,0,0", "0,1,0", "1,1,0", "1,0,1", "1,1,1"})
-    void resumesFromWhateverWasPersistedBeforeACrash(int first, int second, int third) throws IOException {
+    void raisingTheVersionResumesAfterACrashIfAnyNodePersistedIt(int first, int second, int third) throws IOException {
         n1.stored.reset(first * ClusterVersion.LATEST);
         n2.stored.reset(second * ClusterVersion.LATEST);
         n3.stored.reset(third * ClusterVersion.LATEST);
@@ -207,7 +210,7 @@ class VersionGateTest {
     }
 
     @Test
-    void repeatedRequestSucceedsWhileANodeIsDown() throws IOException {
+    void requestingTheCurrentVersionSucceedsWhileANodeIsDown() throws IOException {
         assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
         assertRaised();
         n3.down = true;

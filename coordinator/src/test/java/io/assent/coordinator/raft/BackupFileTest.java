@@ -18,10 +18,10 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups are kept for years: each form in which they were ever written can be read. */
+/** Tests that a backup in the first format stays readable, and that unsupported files are rejected. */
 class BackupFileTest {
 
-    /** Of a group that was founded anew itself: one transaction of before is finished, and one is committed. */
+    /** A backup of a restored group, with one finished and one committed transaction from before the restore. */
     private static final String FIRST_FORMAT = """
             QVNTRU5ULUJBQ0tVUAEAAAAAAAAAAQAAAAAAAAAM7wujFwROeSbmp4AlvXVsBQMAAAEBASNFZ4mrzfAAAAAAAAAAAAAAAAAAAAAA
             AAAAAAAAAAAAAAAAAAAAAAEjRWeJq83vAAAAAQAAP/8AAAAAAAAAAQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAQAAASNFZ4mrze8A
@@ -43,7 +43,7 @@ class BackupFileTest {
     }
 
     @Test
-    void theFirstFormatIsRead() throws IOException {
+    void readsABackupInTheFirstFormat() throws IOException {
         Snapshot backup = BackupFile.unpack(file(firstFormat()), directory);
         assertThat(backup.getTermIndex()).isEqualTo(TermIndex.valueOf(1, 12));
         DiskFacts.Settings settings = new DiskFacts.Settings(directory, 1 << 20, failure -> {});
@@ -62,7 +62,7 @@ class BackupFileTest {
         assertThat(state.read(id(state, 3))).isInstanceOf(TransactionStatus.Expired.class);
     }
 
-    /** As it was issued before the group was founded anew, under the key that the backup keeps. */
+    /** Returns an ID as it was issued before the restore, with the key that the backup contains. */
     private static TransactionId id(GroupState state, long sequence) {
         LogRecord.Founded before = state.earlier().getFirst().founded();
         return TransactionId.issue(
@@ -70,7 +70,7 @@ class BackupFileTest {
     }
 
     @Test
-    void aNewerFormatAndSomethingElseAreToldApart() throws IOException {
+    void rejectsANewerFormatAndANonBackupFileWithDifferentMessages() throws IOException {
         byte[] newer = firstFormat();
         newer["ASSENT-BACKUP".length()] = 3;
         Path file = file(newer);

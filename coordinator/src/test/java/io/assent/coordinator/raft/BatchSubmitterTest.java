@@ -16,20 +16,20 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Whatever happens, one thing is told of a batch, and "refused" only if it is surely not in the log. */
+/** Tests that each batch gets exactly one result, and is reported as refused only if it cannot be in the log. */
 class BatchSubmitterTest {
 
     private static final LogEntry.Origin THIS_RUN = new LogEntry.Origin("n1", 1);
     private static final BatchId BATCH = new BatchId(1_001);
 
     private final FakeEngine engine = new FakeEngine();
-    private final List<String> told = new CopyOnWriteArrayList<>();
+    private final List<String> reported = new CopyOnWriteArrayList<>();
     private final BatchSubmitter submitter = new BatchSubmitter(
             "0",
             THIS_RUN,
             2,
             engine,
-            (id, verdict) -> told.add(verdict.name().toLowerCase(Locale.ROOT) + " " + id.number()));
+            (id, verdict) -> reported.add(verdict.name().toLowerCase(Locale.ROOT) + " " + id.number()));
 
     @AfterEach
     void close() {
@@ -40,59 +40,59 @@ class BatchSubmitterTest {
     void aBatchThatFailsBeforeItIsAppendedIsRefused() {
         start();
         submitter.append(BATCH, 1, List.of());
-        engine.submitted().answer.completeExceptionally(new IOException("not the leader"));
+        engine.submitted().response.completeExceptionally(new IOException("not the leader"));
 
-        eventually().untilAsserted(() -> assertThat(told).containsExactly("refused 1001"));
+        eventually().untilAsserted(() -> assertThat(reported).containsExactly("refused 1001"));
         eventually().untilAsserted(() -> assertThat(submitter.size()).isZero());
     }
 
     @Test
-    void aBatchThatFailsAfterItIsAppendedIsUnknown() {
+    void aBatchThatFailsAfterItIsAppendedHasAnUnknownResult() {
         start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
         assertThat(submitter.findPending(submitted.number).markAppended()).isTrue();
-        submitted.answer.completeExceptionally(new IOException("not the leader"));
+        submitted.response.completeExceptionally(new IOException("not the leader"));
 
-        eventually().untilAsserted(() -> assertThat(told).containsExactly("unknown 1001"));
+        eventually().untilAsserted(() -> assertThat(reported).containsExactly("unknown 1001"));
     }
 
     @Test
-    void aBatchWhoseTimeIsOverInTheQueueIsRefusedAndNeverSubmitted() {
+    void aBatchThatTimesOutInTheQueueIsRefusedAndNeverSubmitted() {
         submitter.append(BATCH, 1, List.of());
         submitter.abandonOlderThan(-1);
         start();
         submitter.append(new BatchId(1_002), 1, List.of());
 
-        assertThat(told).containsExactly("refused 1001");
+        assertThat(reported).containsExactly("refused 1001");
         assertThat(engine.submitted().number).isEqualTo(2);
     }
 
     @Test
-    void aBatchWhoseTimeIsOverInTheEngineIsNeverAppendedAfterItWasRefused() {
+    void aSubmittedBatchThatTimesOutIsRefusedAndCanNoLongerBeAppended() {
         start();
         submitter.append(BATCH, 1, List.of());
         PendingBatch batch = submitter.findPending(engine.submitted().number);
         submitter.abandonOlderThan(-1);
 
-        assertThat(told).containsExactly("refused 1001");
+        assertThat(reported).containsExactly("refused 1001");
         assertThat(batch.markAppended()).isFalse();
     }
 
     @Test
-    void aBatchWhoseTimeIsOverInTheLogIsUnknownAndNotToldAsAppliedLater() {
+    void anAppendedBatchThatTimesOutIsReportedAsUnknownAndNeverAsApplied() {
         start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
         submitter.findPending(submitted.number).markAppended();
         submitter.abandonOlderThan(-1);
 
-        assertThat(told).containsExactly("unknown 1001");
+        assertThat(reported).containsExactly("unknown 1001");
         assertThat(submitter.completeApplied(submitted.entry)).isNull();
     }
 
     @Test
-    void anEntryOfAnotherRunIsNotTakenForOurs() {
+    void anEntryFromAnotherProcessDoesNotCompleteAPendingBatch() {
         start();
         submitter.append(BATCH, 1, List.of());
         Submitted submitted = engine.submitted();
@@ -105,42 +105,42 @@ class BatchSubmitterTest {
                         new LogEntry(new LogEntry.Origin("n2", 1), submitted.number, 1, List.of())))
                 .isNull();
         assertThat(submitter.completeApplied(submitted.entry).id()).isEqualTo(BATCH);
-        submitted.answer.completeExceptionally(new IOException("too late"));
-        assertThat(told).isEmpty();
+        submitted.response.completeExceptionally(new IOException("too late"));
+        assertThat(reported).isEmpty();
     }
 
     @Test
-    void moreThanTheBoundIsRefused() {
+    void refusesABatchBeyondThePendingLimit() {
         submitter.append(new BatchId(1), 1, List.of());
         submitter.append(new BatchId(2), 1, List.of());
         submitter.append(new BatchId(3), 1, List.of());
 
-        assertThat(told).containsExactly("refused 3");
+        assertThat(reported).containsExactly("refused 3");
     }
 
     @Test
-    void closingGivesUpWhatIsUnderWay() {
+    void closingRefusesQueuedAndLaterBatches() {
         submitter.append(new BatchId(1), 1, List.of());
         submitter.close();
         submitter.append(new BatchId(2), 1, List.of());
 
-        assertThat(told).containsExactly("refused 1", "refused 2");
+        assertThat(reported).containsExactly("refused 1", "refused 2");
     }
 
     @Test
-    void theDeathOfItsThreadIsTold() {
+    void reportsACrashOfTheSubmitterThread() {
         engine.outOfMemory = true;
         start();
         submitter.append(BATCH, 1, List.of());
 
-        eventually().untilAsserted(() -> assertThat(told).containsExactly("crashed"));
+        eventually().untilAsserted(() -> assertThat(reported).containsExactly("crashed"));
     }
 
     private void start() {
-        submitter.start((thread, failure) -> told.add("crashed"));
+        submitter.start((thread, failure) -> reported.add("crashed"));
     }
 
-    private record Submitted(long number, LogEntry entry, CompletableFuture<RaftClientReply> answer) {}
+    private record Submitted(long number, LogEntry entry, CompletableFuture<RaftClientReply> response) {}
 
     private static final class FakeEngine implements BatchSubmitter.Engine {
 
@@ -154,7 +154,7 @@ class BatchSubmitterTest {
             }
             Submitted submitted = new Submitted(number, LogEntry.ofBytes(entry), new CompletableFuture<>());
             all.add(submitted);
-            return submitted.answer;
+            return submitted.response;
         }
 
         @Override

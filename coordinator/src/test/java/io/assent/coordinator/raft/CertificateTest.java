@@ -30,6 +30,7 @@ import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
+/** Tests mutual TLS between Raft nodes, with self-signed certificates. */
 class CertificateTest {
 
     private static final String PASSWORD = "not-a-secret";
@@ -38,7 +39,7 @@ class CertificateTest {
     private Path directory;
 
     @Test
-    void nodesHearEachOtherByCertificateAndNobodyElse() throws Exception {
+    void nodesReplicateOverTlsAndRejectAPlaintextClient() throws Exception {
         Tls certificates = Tls.of("assent.raft.ssl-bundle", selfSigned("node"));
         try (LogCluster cluster = new LogCluster(directory, 3, 1, Map.of(), certificates).startAll()) {
             Recorder.Applied applied = cluster.commit(0, Records.founded());
@@ -48,12 +49,12 @@ class CertificateTest {
                     .setId("n1")
                     .setAddress(cluster.peers().getFirst().address())
                     .build();
-            try (RaftClient stranger = RaftClient.newBuilder()
+            try (RaftClient plaintextClient = RaftClient.newBuilder()
                     .setProperties(clientProperties())
                     .setRetryPolicy(RetryPolicies.noRetry())
                     .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
                     .build()) {
-                assertThatThrownBy(() -> stranger.getGroupManagementApi(RaftPeerId.valueOf("n1"))
+                assertThatThrownBy(() -> plaintextClient.getGroupManagementApi(RaftPeerId.valueOf("n1"))
                                 .list())
                         .hasMessageContaining("UNAVAILABLE");
             }
@@ -62,7 +63,7 @@ class CertificateTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void newConnectionsUseTheRenewedBundle(CapturedOutput output) throws Exception {
+    void newConnectionsUseARenewedSslBundleWithoutARestart(CapturedOutput output) throws Exception {
         SslBundle expiring = selfSigned("expiring");
         SslBundle renewed = selfSigned("renewed");
         DefaultSslBundleRegistry bundles = new DefaultSslBundleRegistry("nodes", expiring);

@@ -1,6 +1,6 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -79,14 +79,14 @@ class CheckpointTest {
     }
 
     private static Snapshot awaitSnapshot(Node node, boolean checkpoint) {
-        return await().atMost(PATIENCE)
+        return await().atMost(MAX_WAIT)
                 .until(
                         () -> (Snapshot) node.log(0).machine().getLatestSnapshot(),
                         snapshot -> snapshot != null && (snapshot.checkpoint() != null) == checkpoint);
     }
 
     private static void awaitPurge(Node node, long index) {
-        await().atMost(PATIENCE).until(() -> node.log(0).division().getRaftLog().getStartIndex() > index);
+        await().atMost(MAX_WAIT).until(() -> node.log(0).division().getRaftLog().getStartIndex() > index);
     }
 
     private static Node restart(LogCluster cluster) {
@@ -156,7 +156,7 @@ class CheckpointTest {
             cluster.awaitSameState(0, cluster.commit(0).index());
             assertIntact(cluster.node(away));
 
-            assertThat(cluster.kill(away).deaths()).isEmpty();
+            assertThat(cluster.kill(away).fatalErrors()).isEmpty();
             cluster.start(away);
             cluster.awaitSameState(0, cluster.commit(0).index());
             assertIntact(cluster.node(away));
@@ -202,7 +202,7 @@ class CheckpointTest {
 
     @ParameterizedTest
     @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
-    void damageToAnyFileOfTheLatestSnapshotStopsTheStartWithTheRemedy(int version) throws IOException {
+    void startupFailsWithARemedyIfAnyFileOfTheLatestSnapshotIsDamaged(int version) throws IOException {
         try (LogCluster cluster = start(directory, 1, version)) {
             commit(cluster, 50);
             cluster.node(1).raft().take(0, cluster.commit(0).index()).content().close();

@@ -1,6 +1,6 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
-/** All replicas of two groups are lost: one node founds them anew from backups, and the others join it (D4). */
+/**
+ * Tests restoring a cluster that has lost all replicas (D4). One node restores two groups from backups, and the other
+ * nodes join it.
+ */
 @Tag("D3")
 @Tag("D4")
 @SystemTest
@@ -59,21 +62,21 @@ class ClusterRestoreTest {
     }
 
     private long decide(int group, int sequence) {
-        return decided(group, sequence).term();
+        return logDecision(group, sequence).term();
     }
 
-    /** In the term that stands, as only its leader may. */
-    private Recorder.Applied decided(int group, int sequence) {
+    /** Logs a commit decision for a transaction of the current term. */
+    private Recorder.Applied logDecision(int group, int sequence) {
         Node leader = cluster.node(cluster.pinLeader(group));
         long present = leader.log(group).leadership().term();
         return cluster.commit(group, Records.decided(Records.id(group, present, sequence)));
     }
 
-    /** At a replica that may not lead, as soon as it is as far as the leader. */
+    /** Takes a backup on a follower, once that follower has caught up with the leader. */
     private void backUp(int group) throws IOException {
         long index = cluster.commit(group).index();
         Node node = cluster.node(cluster.awaitLeader(group) % 3 + 1);
-        await().atMost(PATIENCE).until(() -> node.log(group).appliedIndex() >= index);
+        await().atMost(MAX_WAIT).until(() -> node.log(group).appliedIndex() >= index);
         Backup backup = node.raft().take(group, index);
         try (var content = backup.content()) {
             assertThat(Files.copy(content, fileOf(group))).isEqualTo(backup.length());
@@ -84,7 +87,7 @@ class ClusterRestoreTest {
         return backups.resolve(BackupFile.nameOf(group));
     }
 
-    private void loseEverything() throws IOException {
+    private void wipeAllNodes() throws IOException {
         for (int n = 1; n <= 3; n++) {
             cluster.kill(n);
             FileSystemUtils.deleteRecursively(cluster.dataDir(n));
@@ -105,8 +108,8 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void oneNodeHasWhatTheBackupsHoldAndTheOthersGetItFromThere_D4() throws IOException {
-        loseEverything();
+    void aRestoredNodeHasTheBackedUpStateAndReplicatesItToJoiningNodes_D4() throws IOException {
+        wipeAllNodes();
         Node restored = restoring(2);
         assertThat(restored.raft().restores()).isTrue();
         cluster.start(2, restored);
@@ -129,7 +132,7 @@ class ClusterRestoreTest {
         for (int group = 0; group < 2; group++) {
             cluster.awaitSameState(group, cluster.commit(group).index());
         }
-        // A majority without the node that restored has all of it.
+        // The two joined nodes have the restored state, and form a majority on their own.
         cluster.stop(2);
         Node other = cluster.node(cluster.awaitLeader(1));
         assertThat(cluster.commit(1)).isNotNull();
@@ -138,7 +141,7 @@ class ClusterRestoreTest {
 
     private void admit(int n, Log log) {
         int group = log.state().group();
-        await().atMost(PATIENCE)
+        await().atMost(MAX_WAIT)
                 .until(() -> cluster.node(cluster.awaitLeader(group))
                                 .log(group)
                                 .settle("n" + n, log.replica())
@@ -149,10 +152,10 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void theLastNodeWithDataGivesWhatItHasAlsoWithoutALeader() throws IOException {
-        long index = decided(0, 3).index();
+    void theLastRunningNodeCanTakeABackupWithoutAMajority() throws IOException {
+        long index = logDecision(0, 3).index();
         Node last = cluster.node(1);
-        await().atMost(PATIENCE).until(() -> last.log(0).appliedIndex() >= index);
+        await().atMost(MAX_WAIT).until(() -> last.log(0).appliedIndex() >= index);
         cluster.kill(2);
         cluster.kill(3);
 
@@ -167,8 +170,8 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void afterARestartTheBackupIsNotLookedAt_D4() throws IOException {
-        loseEverything();
+    void aRestoredNodeDoesNotRestoreAgainWhenRestarted_D4() throws IOException {
+        wipeAllNodes();
         cluster.start(1, restoring(1));
         LogRecord.Founded founded = cluster.node(1).log(0).state().founded();
         String replica = cluster.node(1).log(0).replica();
@@ -185,8 +188,8 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void eachRestorationIsAnotherIncarnation_D3() throws IOException {
-        loseEverything();
+    void eachRestoreGivesTheGroupANewIncarnationId_D3() throws IOException {
+        wipeAllNodes();
         cluster.start(1, restoring(1));
         LogRecord.Founded first = cluster.node(1).log(0).state().founded();
         cluster.kill(1);
@@ -201,8 +204,8 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void aBackupThatIsNotWholeIsRefusedAndNothingIsLeftBehind() throws IOException {
-        loseEverything();
+    void rejectsDamagedOrMismatchedBackupsWithoutWritingData() throws IOException {
+        wipeAllNodes();
         byte[] whole = Files.readAllBytes(fileOf(0));
         byte[] changed = whole.clone();
         changed[whole.length - 3] ^= 1;
@@ -223,8 +226,8 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void aDirectoryWithHalfOfItsDataIsNotTakenForEmpty() throws IOException {
-        loseEverything();
+    void refusesToRestoreIntoADirectoryWithLeftoverData() throws IOException {
+        wipeAllNodes();
         Path acceptors = Files.createDirectories(cluster.dataDir(1).resolve("acceptors"));
         Files.writeString(acceptors.resolve("segment-1"), "promises");
 

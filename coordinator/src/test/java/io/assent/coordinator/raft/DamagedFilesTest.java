@@ -1,6 +1,6 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
@@ -40,8 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Damages each file of a single node, which has no other replica to correct it. The node must either start with every
- * decision, or refuse with a remedy. Its directory is copied while it runs, so the files are those of a killed process.
+ * Tests that a single node with a damaged file either starts with every decision or refuses to start and names a
+ * remedy. The data directory is copied while the node runs, so the files are those of a killed process.
  */
 @SystemTest
 @TestInstance(Lifecycle.PER_CLASS)
@@ -88,7 +88,7 @@ class DamagedFilesTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> eachFileIsRecoveredOrRefused() throws IOException {
+    Stream<DynamicTest> aNodeWithADamagedFileKeepsAllDecisionsOrRefusesToStart() throws IOException {
         Path group = groupIn(image);
         List<Path> segments = segmentsIn(image);
         assertThat(segments).hasSizeGreaterThan(3);
@@ -117,7 +117,7 @@ class DamagedFilesTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> theSameHoldsAfterTheLogWasPurged() throws IOException {
+    Stream<DynamicTest> aNodeWithAPurgedLogAndADamagedFileKeepsAllDecisionsOrRefusesToStart() throws IOException {
         Path purged = createImage("purged", Map.of("snapshot.threshold", "50"));
         List<Path> segments = segmentsIn(purged);
         return run(
@@ -141,14 +141,14 @@ class DamagedFilesTest {
     }
 
     @Test
-    void aNodeThatCannotStoreItsMembersStops() throws IOException {
+    void aNodeStopsIfItCannotPersistTheGroupMembership() throws IOException {
         Path data = copyOf(image);
         Files.createDirectories(groupIn(data).resolve("current/raft-meta.conf.tmp/obstacle"));
         Node node = new LogCluster(directory, 1, 1, SETTINGS).create(topology(data));
         node.raft().start();
         try {
-            await().atMost(PATIENCE).until(() -> !node.deaths().isEmpty());
-            assertThat(node.deaths().getFirst()).contains("can no longer be written");
+            await().atMost(MAX_WAIT).until(() -> !node.fatalErrors().isEmpty());
+            assertThat(node.fatalErrors().getFirst()).contains("can no longer be written");
         } finally {
             node.raft().closeAbruptly();
         }
@@ -164,7 +164,7 @@ class DamagedFilesTest {
                 });
                 tests.add(dynamicTest(
                         row.files().stream().map(Path::getFileName).toList() + " " + damage,
-                        () -> result.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)));
+                        () -> result.get(MAX_WAIT.toSeconds(), TimeUnit.SECONDS)));
             }
         }
         return tests.stream();
@@ -222,7 +222,7 @@ class DamagedFilesTest {
             for (int i = 1; i <= DECIDED.size(); i++) {
                 cluster.commit(0, Records.decided(DECIDED.get(i - 1)));
                 if (i == 60 && overrides.containsKey("snapshot.threshold")) {
-                    await().atMost(PATIENCE)
+                    await().atMost(MAX_WAIT)
                             .until(() -> node.log(0).division().getRaftLog().getStartIndex() > 0);
                     cluster.commit(0); // The log worker deletes the purged segments before it writes this entry.
                 }

@@ -1,7 +1,7 @@
 package io.assent.coordinator.raft;
 
 import static io.assent.coordinator.SmallDisks.fill;
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static io.assent.coordinator.raft.LogCluster.append;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes, each on a file system of 64 MB that is filled under it. */
+/** Tests nodes that run out of disk space. Each of the three nodes has its own file system of 64 MB. */
 @SystemTest
 class DiskFullTest {
 
@@ -55,39 +55,38 @@ class DiskFullTest {
     }
 
     @Test
-    void aLeaderWithLittleRoomReportsItAndStillAppendsForget() throws IOException {
+    void aLeaderLowOnDiskSpaceStopsAcceptingTransactionsButStillLogsExpiry() throws IOException {
         int tight = cluster.pinLeader(0);
         Node node = cluster.node(tight);
         assertThat(cluster.dataDir(tight).resolve("ballast")).hasSize(8L * MB);
         Path filler = fill(cluster.dataDir(tight), 14L * MB);
 
-        await().atMost(PATIENCE).until(() -> !node.log(0).status().accepting());
+        await().atMost(MAX_WAIT).until(() -> !node.log(0).status().accepting());
         LogRecord forget = new LogRecord.Forgotten(new Horizon(1, 1), new BirthMark(1, new Horizon(1, 1)));
         assertThat(append(node, 0, forget)).isInstanceOf(Recorder.Applied.class);
-        assertThat(node.deaths()).isEmpty();
+        assertThat(node.fatalErrors()).isEmpty();
 
         Files.delete(filler);
-        await().atMost(PATIENCE).until(() -> node.log(0).status().accepting());
+        await().atMost(MAX_WAIT).until(() -> node.log(0).status().accepting());
     }
 
     @Test
-    void aNodeOnAFullDiskStopsWithItsVoteIntact() throws IOException {
+    void aNodeOnAFullDiskStopsWithItsRaftVoteIntactAndRestartsOnceSpaceIsFreed() throws IOException {
         int full = cluster.awaitLeader(0);
         Node node = cluster.node(full);
         fill(cluster.dataDir(full), 0);
 
-        await().atMost(PATIENCE).until(() -> !node.deaths().isEmpty());
+        await().atMost(MAX_WAIT).until(() -> !node.fatalErrors().isEmpty());
         assertThat(cluster.dataDir(full).resolve("ballast")).doesNotExist();
         assertThat(append(node, 0)).isInstanceOf(Recorder.Refused.class);
-        // As when the process ends. The new term writes the vote: without the room of the ballast it would be empty
-        // now.
+        // Simulates the shutdown. The new term rewrites the vote file, which needs the space that the ballast freed.
         node.raft().handOver();
-        await().atMost(PATIENCE).until(() -> vote(full).contains("term=" + term(full)));
+        await().atMost(MAX_WAIT).until(() -> vote(full).contains("term=" + term(full)));
         cluster.kill(full);
         cluster.commit(0, Records.decided(Records.id(0, 1, 1)));
 
         Node refused = cluster.create(full, cluster.dataDir(full));
-        // The ballast was all that was left: without more room it must not start, with more it must.
+        // The node must refuse to start on a full disk, and start once space has been freed.
         fill(cluster.dataDir(full), 0);
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> refused.raft().start())

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests the calculation of the disk space that a node keeps in reserve. */
 class DiskSpaceTest {
 
     private static final long MB = 1024 * 1024;

@@ -1,6 +1,6 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static io.assent.coordinator.raft.LogCluster.append;
 import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,10 +24,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests that a group's state survives restarts, log purges and the loss of a majority. */
 @SystemTest
 class DurabilityTest {
 
-    /** Small files and early snapshots, so that the log goes soon. */
+    /** Small segments and frequent snapshots, so that the log is purged early. */
     private static final Map<String, String> SMALL = Map.of(
             "segment.size", "16KB",
             "segment.preallocated", "4KB",
@@ -37,7 +38,7 @@ class DurabilityTest {
     private Path directory;
 
     @Test
-    void aRestartReplaysTheLogAndTellsNobodyOfTheRunBefore() {
+    void aRestartReplaysTheLogWithoutReportingOldBatchesToTheListener() {
         try (LogCluster cluster = new LogCluster(directory, 1, 3, Map.of()).startAll()) {
             List<byte[]> before = new ArrayList<>();
             for (int group = 0; group < 3; group++) {
@@ -54,12 +55,12 @@ class DurabilityTest {
 
             for (int group = 0; group < 3; group++) {
                 cluster.awaitLeader(group);
-                Recorder recorder = again.told(group);
+                Recorder recorder = again.recorder(group);
                 eventually().until(() -> !recorder.all().isEmpty());
                 GroupState state = again.log(group).state();
                 assertThat(state.open()).hasSize(10);
-                assertThat(again.told(group).all()).noneMatch(Recorder.Applied.class::isInstance);
-                assertThat(again.told(group).all())
+                assertThat(again.recorder(group).all()).noneMatch(Recorder.Applied.class::isInstance);
+                assertThat(again.recorder(group).all())
                         .containsExactly(new Recorder.Gained(
                                 again.log(group).leadership().term()));
                 assertThat(LogCluster.bytes(again, group)).hasSameSizeAs(before.get(group));
@@ -69,11 +70,11 @@ class DurabilityTest {
     }
 
     @Test
-    void aSnapshotReplacesTheLogBeforeItAndARestartBeginsThere() {
+    void aRestartRecoversFromTheSnapshotAfterTheLogWasPurged() {
         try (LogCluster cluster = new LogCluster(directory, 1, 1, SMALL).startAll()) {
-            List<TransactionId> ids = fill(cluster, 200);
+            List<TransactionId> ids = commitDecisions(cluster, 200);
             Node node = cluster.node(1);
-            await().atMost(PATIENCE)
+            await().atMost(MAX_WAIT)
                     .until(() -> node.log(0).division().getRaftLog().getStartIndex() > 40);
             // Old snapshots are deleted in the background, possibly while they are being listed.
             eventually()
@@ -94,14 +95,14 @@ class DurabilityTest {
     }
 
     @Test
-    void aFollowerThatWasAwayForLongTakesTheLeadersSnapshotAsAWhole() {
+    void aFollowerBehindThePurgedLogInstallsTheLeadersSnapshot() {
         try (LogCluster cluster = new LogCluster(directory, 3, 1, SMALL).startAll()) {
             cluster.commit(0, Records.founded());
             int away = cluster.pinLeader(0) % 3 + 1;
             cluster.stop(away);
-            List<TransactionId> ids = fill(cluster, 200);
+            List<TransactionId> ids = commitDecisions(cluster, 200);
             Node leader = cluster.node(cluster.awaitLeader(0));
-            await().atMost(PATIENCE)
+            await().atMost(MAX_WAIT)
                     .until(() -> leader.log(0).division().getRaftLog().getStartIndex() > 40);
 
             Node back = cluster.create(away, cluster.dataDir(away));
@@ -112,7 +113,7 @@ class DurabilityTest {
             assertThat(back.log(0).state()).isNotSameAs(initial);
             assertThat(ids).allMatch(id -> back.log(0).state().read(id) instanceof TransactionStatus.Open);
             assertThat(initial.open()).isEmpty();
-            assertThat(back.deaths()).isEmpty();
+            assertThat(back.fatalErrors()).isEmpty();
 
             cluster.commit(0, Records.decided(Records.id(0, 1, 0)));
             cluster.kill(away);
@@ -122,11 +123,11 @@ class DurabilityTest {
     }
 
     @Test
-    void aDamagedSnapshotStopsTheStart() throws IOException {
+    void startupFailsIfTheSnapshotIsDamaged() throws IOException {
         try (LogCluster cluster = new LogCluster(directory, 1, 1, SMALL).startAll()) {
-            fill(cluster, 100);
+            commitDecisions(cluster, 100);
             Node node = cluster.node(1);
-            await().atMost(PATIENCE).until(() -> node.log(0).machine().getLatestSnapshot() != null);
+            await().atMost(MAX_WAIT).until(() -> node.log(0).machine().getLatestSnapshot() != null);
             cluster.stop(1);
             for (String name : snapshots(cluster.dataDir(1))
                     .filter(file -> !file.endsWith(".md5"))
@@ -155,27 +156,27 @@ class DurabilityTest {
             cluster.kill(leader % 3 + 1);
             cluster.kill((leader + 1) % 3 + 1);
 
-            Recorder.Told told = append(cutOff, 0, Records.decided(id));
+            Recorder.Event result = append(cutOff, 0, Records.decided(id));
 
-            assertThat(told).isInstanceOfAny(Recorder.Unknown.class, Recorder.Refused.class);
+            assertThat(result).isInstanceOfAny(Recorder.Unknown.class, Recorder.Refused.class);
             assertThat(cutOff.log(0).state().read(id)).isNotInstanceOf(TransactionStatus.Open.class);
-            await().atMost(PATIENCE)
-                    .until(() -> cutOff.told(0).all().getLast() instanceof Recorder.Lost
-                            || cutOff.told(0).all().contains(new Recorder.Lost()));
+            await().atMost(MAX_WAIT)
+                    .until(() -> cutOff.recorder(0).all().getLast() instanceof Recorder.Lost
+                            || cutOff.recorder(0).all().contains(new Recorder.Lost()));
 
             cluster.start(leader % 3 + 1);
             cluster.start((leader + 1) % 3 + 1);
             Recorder.Applied later = cluster.commit(0);
             cluster.awaitSameState(0, later.index());
-            assertThat(cutOff.told(0).all().stream()
+            assertThat(cutOff.recorder(0).all().stream()
                             .filter(event -> event instanceof Recorder.Applied applied
-                                    && told instanceof Recorder.Unknown unknown
+                                    && result instanceof Recorder.Unknown unknown
                                     && applied.id().equals(unknown.id())))
                     .isEmpty();
         }
     }
 
-    private static List<TransactionId> fill(LogCluster cluster, int entries) {
+    private static List<TransactionId> commitDecisions(LogCluster cluster, int entries) {
         if (cluster.node(cluster.awaitLeader(0)).log(0).state().founded() == null) {
             cluster.commit(0, Records.founded());
         }

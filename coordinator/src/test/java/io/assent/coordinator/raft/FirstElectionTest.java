@@ -10,7 +10,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verifies how long a starting node waits before its first election. */
+/** Tests how long a starting node waits before its first election. */
 class FirstElectionTest {
 
     private static final Map<String, String> LONG_TIMEOUTS =

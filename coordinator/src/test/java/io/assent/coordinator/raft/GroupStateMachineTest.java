@@ -20,59 +20,60 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Tests how the state machine applies log entries and which callbacks it invokes, without a Raft server. */
 @Tag("G1")
 @Tag("L5")
 class GroupStateMachineTest {
 
-    private static final LogEntry.Origin SOMEBODY = new LogEntry.Origin("n2", 9);
+    private static final LogEntry.Origin OTHER_NODE = new LogEntry.Origin("n2", 9);
     private static final TransactionId ID = Records.id(0, 3, 1);
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> callbacks = new ArrayList<>();
     private final GroupStateMachine machine = new GroupStateMachine(
             0,
-            new ToldHooks(),
+            new RecordingHooks(),
             new StoreSettings(
                     Path.of("unused"), 1, 1, LogCluster.properties(Map.of()).snapshot()));
 
     @Test
-    void anEntryIsAppliedInItsTermWhoeverProposedIt() {
-        apply(1, 3, new LogEntry(SOMEBODY, 1, 3, List.of(Records.founded(), Records.decided(ID))).toByteArray());
+    void appliesAnEntryThatAnotherNodeProposed() {
+        apply(1, 3, new LogEntry(OTHER_NODE, 1, 3, List.of(Records.founded(), Records.decided(ID))).toByteArray());
 
         assertThat(machine.state().read(ID)).isInstanceOf(TransactionStatus.Open.class);
         assertThat(machine.state().lastTerm()).isEqualTo(3);
-        assertThat(told).containsExactly("applied 1 [APPLIED, COMMITTED]");
+        assertThat(callbacks).containsExactly("applied 1 [APPLIED, COMMITTED]");
     }
 
     @Test
-    void anEntryThatLandsInAnotherTermThanItsLeadersChangesNothing_G1_L5() {
-        apply(1, 3, new LogEntry(SOMEBODY, 1, 3, List.of(Records.founded())).toByteArray());
-        apply(2, 5, new LogEntry(SOMEBODY, 2, 3, List.of(Records.decided(ID))).toByteArray());
+    void ignoresAnEntryAppendedInALaterTermThanItWasProposedIn_G1_L5() {
+        apply(1, 3, new LogEntry(OTHER_NODE, 1, 3, List.of(Records.founded())).toByteArray());
+        apply(2, 5, new LogEntry(OTHER_NODE, 2, 3, List.of(Records.decided(ID))).toByteArray());
 
         assertThat(machine.state().read(ID)).isInstanceOf(TransactionStatus.Absent.class);
         assertThat(machine.state().lastTerm()).isEqualTo(5);
-        assertThat(told).containsExactly("applied 1 [APPLIED]", "applied 2 [OwnedBy[term=5]]");
+        assertThat(callbacks).containsExactly("applied 1 [APPLIED]", "applied 2 [OwnedBy[term=5]]");
     }
 
     @Test
-    void anEntryThatCannotBeReadFreezesTheStateAndThrowsNothingAtTheEngine() {
-        apply(1, 3, new LogEntry(SOMEBODY, 1, 3, List.of(Records.founded())).toByteArray());
+    void anUnreadableEntryIsReportedAndStopsFurtherEntriesWithoutThrowing() {
+        apply(1, 3, new LogEntry(OTHER_NODE, 1, 3, List.of(Records.founded())).toByteArray());
         apply(2, 3, new byte[] {99});
-        apply(3, 4, new LogEntry(SOMEBODY, 2, 4, List.of(Records.decided(ID))).toByteArray());
+        apply(3, 4, new LogEntry(OTHER_NODE, 2, 4, List.of(Records.decided(ID))).toByteArray());
         machine.notifyTermIndexUpdated(5, 4);
 
-        assertThat(told).containsExactly("applied 1 [APPLIED]", "frozen 2");
+        assertThat(callbacks).containsExactly("applied 1 [APPLIED]", "frozen 2");
         assertThat(machine.state().read(ID)).isNotInstanceOf(TransactionStatus.Open.class);
         assertThat(machine.state().lastTerm()).isEqualTo(3);
         assertThat(machine.getLastAppliedTermIndex()).isEqualTo(TermIndex.valueOf(3, 1));
     }
 
     @Test
-    void aLeaderIsReadyInTheTermOfItsOwnEntryAfterThatIsVisible() {
+    void reportsTheLeaderReadyOnlyAfterTheFirstEntryOfItsTermIsApplied() {
         machine.notifyTermIndexUpdated(4, 1);
         machine.notifyLeaderReady();
         machine.notifyTermIndexUpdated(6, 2);
 
-        assertThat(told).containsExactly("ready 6 at 6");
+        assertThat(callbacks).containsExactly("ready 6 at 6");
     }
 
     private void apply(long index, long term, byte[] content) {
@@ -91,45 +92,45 @@ class GroupStateMachineTest {
         assertThat(machine.applyTransaction(context)).isCompleted();
     }
 
-    private final class ToldHooks implements GroupStateMachine.Hooks {
+    private final class RecordingHooks implements GroupStateMachine.Hooks {
         @Override
         public @Nullable PendingBatch findPendingBatch(RaftClientRequest request) {
             return null;
         }
 
         @Override
-        public void onApplied(LogEntry entry, TermIndex at, List<ApplyResult> facts) {
-            told.add("applied " + at.getIndex() + " " + facts);
+        public void onApplied(LogEntry entry, TermIndex at, List<ApplyResult> results) {
+            callbacks.add("applied " + at.getIndex() + " " + results);
         }
 
         @Override
         public void onLeaderReady(long term) {
-            told.add("ready " + term + " at " + machine.state().lastTerm());
+            callbacks.add("ready " + term + " at " + machine.state().lastTerm());
         }
 
         @Override
         public void onNotLeader() {
-            told.add("not leading");
+            callbacks.add("not leading");
         }
 
         @Override
         public void onApplyFailed(TermIndex at, Throwable cause) {
-            told.add("frozen " + at.getIndex());
+            callbacks.add("frozen " + at.getIndex());
         }
 
         @Override
         public void onLogFailed(@Nullable Throwable cause) {
-            told.add("failed");
+            callbacks.add("failed");
         }
 
         @Override
         public void onStoreFailed(Throwable cause) {
-            told.add("store failed");
+            callbacks.add("store failed");
         }
 
         @Override
         public void onClosed() {
-            told.add("closed");
+            callbacks.add("closed");
         }
     }
 }

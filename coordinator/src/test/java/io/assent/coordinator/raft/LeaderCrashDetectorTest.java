@@ -13,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests that followers recognize a crashed leader by a refused connection. */
 class LeaderCrashDetectorTest {
 
     @Test
@@ -27,7 +28,7 @@ class LeaderCrashDetectorTest {
 
             long term = cluster.kill(leader).log(0).leadership().term();
 
-            await().atMost(LogCluster.PATIENCE)
+            await().atMost(LogCluster.MAX_WAIT)
                     .untilAsserted(() -> assertThat(cluster.running())
                             .allSatisfy(node ->
                                     assertThat(node.log(0).leadership().term()).isGreaterThan(term)));
@@ -35,7 +36,7 @@ class LeaderCrashDetectorTest {
     }
 
     @Test
-    void aProcessThatListensWithoutRespondingHasNotCrashed() throws IOException {
+    void anUnresponsiveProcessThatStillListensIsNotConsideredCrashed() throws IOException {
         try (ServerSocket paused = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Topology.Peer leader = new Topology.Peer("n1", "127.0.0.1:" + paused.getLocalPort());
 
@@ -47,7 +48,7 @@ class LeaderCrashDetectorTest {
     }
 
     @Test
-    void aPortWithoutAProcessRefusesConnections() {
+    void aClosedPortIsDetectedAsRefusingConnections() {
         assertThat(LeaderCrashDetector.refusesConnections(new Topology.Peer("n1", "127.0.0.1:" + Ports.free())))
                 .isTrue();
     }

@@ -21,7 +21,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 final class LeaderPin {
 
     private static final TimeDuration LEADER_TIMEOUT =
-            TimeDuration.valueOf(LogCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            TimeDuration.valueOf(LogCluster.MAX_WAIT.toSeconds(), TimeUnit.SECONDS);
 
     private final int node;
     private final List<Runnable> undoSteps = new ArrayList<>();

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 
-/** Nodes with real engines in one process. */
+/** Runs a cluster of real Raft nodes in the test's JVM. The nodes are numbered from 1. */
 final class LogCluster implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration MAX_WAIT = Duration.ofSeconds(90);
 
     private static final AtomicLong BATCHES = new AtomicLong();
 
@@ -45,15 +45,15 @@ final class LogCluster implements AutoCloseable {
     private final Map<Integer, Node> nodes = new HashMap<>();
     private final Map<Integer, LeaderPin> pins = new HashMap<>();
 
-    /** A running node. */
-    record Node(RaftNode raft, List<Recorder> told, List<String> deaths) {
+    /** A node, with the recorder of each group and the reasons for which the node tried to end its process. */
+    record Node(RaftNode raft, List<Recorder> recorders, List<String> fatalErrors) {
 
         GroupLog log(int group) {
             return (GroupLog) raft.hosted().get(group);
         }
 
-        Recorder told(int group) {
-            return told.get(group);
+        Recorder recorder(int group) {
+            return recorders.get(group);
         }
     }
 
@@ -117,10 +117,10 @@ final class LogCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a node again and waits until it follows in every group. Before that it may win an election, because the
-     * others need a moment to find it again.
+     * Restarts a node and waits until it has caught up in every group. Until then it may win an election, because the
+     * other nodes need time to reconnect.
      */
-    Node comeBack(int n) {
+    Node restartAndCatchUp(int n) {
         Node node = start(n);
         for (Log log : node.raft().hosted()) {
             eventually().until(() -> log.status().caughtUp());
@@ -128,27 +128,27 @@ final class LogCluster implements AutoCloseable {
         return node;
     }
 
-    /** A node that is not started, and does not count as running. */
+    /** Creates a node without starting it or counting it as running. */
     Node create(int n, Path dataDir) {
         return create(new Topology("n" + n, dataDir, peers, groups));
     }
 
-    /** A node of another topology that is not started. */
+    /** Creates a node with the given topology, without starting it. */
     Node create(Topology topology) {
         return create(topology, properties);
     }
 
     private Node create(Topology topology, LogProperties settings) {
-        List<String> deaths = new CopyOnWriteArrayList<>();
+        List<String> fatalErrors = new CopyOnWriteArrayList<>();
         RaftNode raft = new RaftNode(
-                topology, settings, (reason, cause) -> deaths.add(reason), new SimpleMeterRegistry(), certificates);
-        List<Recorder> told = new ArrayList<>();
+                topology, settings, (reason, cause) -> fatalErrors.add(reason), new SimpleMeterRegistry(), certificates);
+        List<Recorder> recorders = new ArrayList<>();
         for (Log log : raft.hosted()) {
             Recorder recorder = new Recorder();
             log.listen(recorder);
-            told.add(recorder);
+            recorders.add(recorder);
         }
-        return new Node(raft, told, deaths);
+        return new Node(raft, recorders, fatalErrors);
     }
 
     List<Topology.Peer> peers() {
@@ -164,7 +164,7 @@ final class LogCluster implements AutoCloseable {
         remove(n).raft().close();
     }
 
-    /** Stops a node without a word to the others. */
+    /** Stops a node without a leadership transfer, as in a crash. */
     Node kill(int n) {
         Node node = remove(n);
         node.raft().closeAbruptly();
@@ -186,7 +186,7 @@ final class LogCluster implements AutoCloseable {
         return List.copyOf(nodes.values());
     }
 
-    /** The number of the node that leads a group and is ready. */
+    /** Waits until a group has a ready leader, and returns the number of its node. */
     int awaitLeader(int group) {
         return eventually().until(() -> leader(group), n -> n > 0);
     }
@@ -227,25 +227,25 @@ final class LogCluster implements AutoCloseable {
 
     /** Starts a wait that ends soon after its condition holds, and allows for a slow machine. */
     static ConditionFactory eventually() {
-        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20)).atMost(PATIENCE);
+        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20)).atMost(MAX_WAIT);
     }
 
     static BatchId nextBatch() {
         return new BatchId(BATCHES.incrementAndGet());
     }
 
-    /** Appends at a node and waits for what is told of the batch. */
-    static Recorder.Told append(Node node, int group, LogRecord... records) {
+    /** Appends a batch on the given node and waits for its result. */
+    static Recorder.Event append(Node node, int group, LogRecord... records) {
         BatchId id = nextBatch();
         node.log(group).append(id, node.log(group).leadership().term(), List.of(records));
-        return awaitTold(node.told(group), id);
+        return awaitResult(node.recorder(group), id);
     }
 
-    static Recorder.Told awaitTold(Recorder told, BatchId id) {
-        return told.first(id).orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+    static Recorder.Event awaitResult(Recorder recorder, BatchId id) {
+        return recorder.first(id).orTimeout(MAX_WAIT.toSeconds(), TimeUnit.SECONDS).join();
     }
 
-    /** Appends at whoever leads, until it is applied. */
+    /** Appends a batch on the current leader, and retries until the batch is applied. */
     Recorder.Applied commit(int group, LogRecord... records) {
         return (Recorder.Applied) eventually()
                 .until(() -> append(nodes.get(awaitLeader(group)), group, records), Recorder.Applied.class::isInstance);
@@ -266,7 +266,7 @@ final class LogCluster implements AutoCloseable {
         });
     }
 
-    /** The state of a group that gets no entries now. */
+    /** Serializes the state of an idle group. */
     static byte[] bytes(Node node, int group) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try {
@@ -282,6 +282,6 @@ final class LogCluster implements AutoCloseable {
         List<Node> left = running();
         nodes.clear();
         left.parallelStream().forEach(node -> node.raft().closeAbruptly());
-        assertThat(left).allSatisfy(node -> assertThat(node.deaths()).isEmpty());
+        assertThat(left).allSatisfy(node -> assertThat(node.fatalErrors()).isEmpty());
     }
 }

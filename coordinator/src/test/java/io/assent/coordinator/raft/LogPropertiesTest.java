@@ -18,10 +18,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.util.unit.DataSize;
 
+/** Tests the defaults, binding and validation of the {@code assent.raft} properties. */
 class LogPropertiesTest {
 
     @Test
-    void theDefaultsKeepWhatIsAcknowledged() {
+    void theDefaultsDisableUnsafeRatisOptions() {
         var settings = RatisSettings.of(LogCluster.properties(Map.of()), new Topology.Peer("n1", "127.0.0.1:0"));
 
         assertThat(RaftServerConfigKeys.Log.unsafeFlushEnabled(settings)).isFalse();
@@ -35,7 +36,7 @@ class LogPropertiesTest {
     }
 
     @Test
-    void settingsAreBound() {
+    void bindsConfiguredValuesAndKeepsTheOtherDefaults() {
         LogProperties properties =
                 LogCluster.properties(Map.of("election.timeout-max", "3s", "segment.size", "1MB", "space.low", "1GB"));
 
@@ -45,7 +46,7 @@ class LogPropertiesTest {
         assertThat(properties.space().low()).isEqualTo(DataSize.ofGigabytes(1));
     }
 
-    /** A node starts and writes with whatever is allowed; settings are separated by blanks. */
+    /** Each argument lists settings, separated by spaces. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -58,7 +59,7 @@ class LogPropertiesTest {
                 "election.timeout-min=50ms election.timeout-max=51ms election.step-down-wait=1ms staging-timeout=1ms",
                 "snapshot.threshold=1 snapshot.interval=0 snapshot.on-stop=true close-timeout=1h transfer-timeout=0"
             })
-    void whateverIsAllowedStarts(String settings, @TempDir Path directory) {
+    void aNodeStartsAndCommitsWithSettingsAtTheirLimits(String settings, @TempDir Path directory) {
         Map<String, String> map = Stream.of(settings.split(" "))
                 .map(setting -> setting.split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
@@ -81,16 +82,16 @@ class LogPropertiesTest {
         "election.timeout-max=30d, assent.raft.election.timeout-max",
         "staging-timeout=1us, assent.raft.staging-timeout"
     })
-    void whatTheEngineWouldRefuseIsRefusedInWordsOfOurs(String setting, String words) {
+    void rejectsAValueOutsideTheLimitsOfRatisAndNamesTheProperty(String setting, String message) {
         String[] pair = setting.split("=", 2);
         assertThatExceptionOfType(BindException.class)
                 .isThrownBy(() -> LogCluster.properties(Map.of(pair[0], pair[1])))
                 .havingRootCause()
-                .withMessageContaining(words);
+                .withMessageContaining(message);
     }
 
     @Test
-    void aSettingThatCannotWorkIsNamed() {
+    void rejectsATooLowElectionTimeoutOrSnapshotCountAndNamesTheProperty() {
         assertThatExceptionOfType(BindException.class)
                 .isThrownBy(() -> LogCluster.properties(Map.of("election.timeout-max", "100ms")))
                 .havingRootCause()

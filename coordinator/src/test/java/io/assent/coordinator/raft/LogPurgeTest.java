@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests up to which index the log is purged after a snapshot. */
 class LogPurgeTest {
 
     private static final long NONE = -1;
@@ -43,7 +44,7 @@ class LogPurgeTest {
     }
 
     @Test
-    void aTransferKeepsTheLogFromItsLastEntry() {
+    void entriesNeededAfterASnapshotTransferAreKeptUntilTheTransferEnds() {
         assertThat(purge.advance(200, 1, FOLLOWER_DOWN, 100, 0)).isEqualTo(99);
         assertThat(purge.advance(300, 1, FOLLOWER_DOWN, 100, 1)).isEqualTo(NONE);
         assertThat(purge.advance(300, 1, FOLLOWER_DOWN, NO_TRANSFER, 2)).isEqualTo(200);

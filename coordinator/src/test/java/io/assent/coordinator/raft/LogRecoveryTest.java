@@ -24,7 +24,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tells the remains of a crash from damage, in segments that Ratis has encoded. Entry 1 lists the members. */
+/**
+ * Tests that log recovery repairs interrupted writes and rejects damage. Ratis encodes the segments, and entry 1 lists
+ * the members.
+ */
 class LogRecoveryTest {
 
     private static final long TERM = 3;
@@ -131,7 +134,7 @@ class LogRecoveryTest {
 
     /** After a power failure, the watermark may lag far behind the log. */
     @Test
-    void damageThatWasProvablySyncedIsRefusedAboveTheWatermarkToo() throws IOException {
+    void rejectsDamageToSyncedEntriesEvenIfTheWatermarkLagsBehind() throws IOException {
         watermark(0);
         byte[] bytes = encode(0, 3 + 129);
         bytes[encode(0, 3).length + 5] ^= 1;
@@ -149,7 +152,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void withoutAWatermarkOnlyWhatReleasedVersionsAcceptOpens() throws IOException {
+    void withoutAWatermarkFileRecoveryAcceptsOnlyLogsThatEarlierReleasesAccept() throws IOException {
         Files.write(current.resolve("log_inprogress_0"), preallocated(encode(0, 3)));
         assertThat(recover(-1)).isEqualTo(3);
 
@@ -191,7 +194,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aSegmentThatWasNotRenamedYetGetsItsName() throws IOException {
+    void recoveryCompletesAnInterruptedSegmentRename() throws IOException {
         Files.write(current.resolve("log_inprogress_0"), preallocated(encode(0, 3)));
         Files.write(current.resolve("log_3-8"), encode(3, 5)); // Truncated for a new leader.
         watermark(6);
@@ -225,7 +228,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aVoteThatIsOlderThanTheLogIsRefused() throws IOException {
+    void rejectsAVoteFileWithALowerTermThanTheLog() throws IOException {
         closed(0, 3);
         Files.writeString(current.resolve("raft-meta"), "term=2\nvotedFor=n1\n");
 
@@ -233,7 +236,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void theMembersAreRestoredFromTheLogBeforeItIsPurged() throws IOException {
+    void aLostMembershipFileIsRebuiltFromTheLogUnlessTheEntryWasPurged() throws IOException {
         closed(0, 3);
         Files.write(membership.file(), new byte[0]);
         recover(2);
@@ -247,7 +250,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void theDataOfAReplacementDoesNotOpenUnderTheOriginalId() throws IOException {
+    void rejectsTheDataOfAReplacementReplicaUnderTheOriginalReplicaId() throws IOException {
         closed(3, 5);
         Files.write(membership.file(), members(1, "n1~0123456789", "n2", "n3").toByteArray());
 

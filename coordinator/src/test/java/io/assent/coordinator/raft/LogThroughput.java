@@ -23,7 +23,7 @@ import org.springframework.util.FileSystemUtils;
  */
 final class LogThroughput {
 
-    /** Batches that are made beforehand and used again: the second time their records apply to finished transactions. */
+    /** The number of prebuilt batches. When a batch is reused, its records apply to finished transactions. */
     private static final int PREPARED = 1_000;
 
     private LogThroughput() {}
@@ -88,7 +88,7 @@ final class LogThroughput {
         }
 
         @Override
-        public void applied(BatchId id, long index, long term, List<ApplyResult> facts) {
+        public void applied(BatchId id, long index, long term, List<ApplyResult> results) {
             latencies.add(System.nanoTime() - since.remove(id));
             permits.release();
         }

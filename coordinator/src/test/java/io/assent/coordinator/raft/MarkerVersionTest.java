@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests how a node persists the cluster version in the marker file of its data directory. */
 class MarkerVersionTest {
 
     @TempDir
@@ -49,7 +50,7 @@ class MarkerVersionTest {
     }
 
     @Test
-    void markerOfAnEarlierReleaseIsNotNewAndIsLeftUnchanged() throws IOException {
+    void markerOfAnEarlierReleaseIndicatesAnExistingClusterAndIsLeftUnchanged() throws IOException {
         Files.writeString(marker(), "format=1\nnode=n1\ngroups=\n");
 
         assertThat(start(false).isOfNewCluster()).isFalse();
@@ -57,18 +58,18 @@ class MarkerVersionTest {
     }
 
     @Test
-    void dataWithoutAMarkerIsNotNew() {
+    void dataWithoutAMarkerFileIndicatesAnExistingCluster() {
         assertThat(start(true).isOfNewCluster()).isFalse();
     }
 
     @Test
-    void nothingIsPersistedBeforeTheDataIsOpen() {
+    void raisingTheVersionFailsBeforeTheMarkerIsOpened() {
         assertThatIOException().isThrownBy(() -> new MarkerVersion(directory, null).raiseTo(1));
     }
 
     @ParameterizedTest
     @CsvSource({"3,supports only versions up to 2", "x,is damaged", "0,is damaged"})
-    void unusableVersionStopsTheNode(String version, String message) throws IOException {
+    void startupFailsIfTheStoredVersionIsUnsupportedOrDamaged(String version, String message) throws IOException {
         Files.writeString(marker(), "format=3\nversion=" + version + "\nnode=n1\n");
 
         assertThatExceptionOfType(StartupRefusedException.class)

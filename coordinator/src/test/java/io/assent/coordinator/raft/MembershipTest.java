@@ -1,6 +1,6 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
-/** A node that has lost its data comes back as a new replica (Q1): the lost one leaves first, then the new one comes in. */
+/**
+ * Tests that a node that has lost its data rejoins as a new replica (Q1). The lost replica is removed before the new
+ * replica is added.
+ */
 @Tag("Q1")
 @SystemTest
 class MembershipTest {
@@ -54,13 +57,13 @@ class MembershipTest {
     }
 
     @Test
-    void aWipedNodeComesBackAsANewReplicaAndCarriesTheGroups() throws IOException {
+    void aWipedNodeRejoinsAsANewReplicaAndCountsTowardsTheMajority() throws IOException {
         wipe(victim);
-        Node back = joinAnew(victim);
+        Node back = rejoin(victim);
 
         assertThat(back.log(0).replica()).startsWith("n" + victim + "~");
-        // One more of the old members goes: without the new replica nothing could be written now.
-        cluster.stop(another(leader, victim));
+        // With another original member stopped, a majority needs the new replica.
+        cluster.stop(thirdNode(leader, victim));
         for (int group = 0; group < 2; group++) {
             long index = cluster.commit(group, Records.decided(Records.id(group, 1, 2)))
                     .index();
@@ -84,16 +87,16 @@ class MembershipTest {
         for (Node node : cluster.running()) {
             eventually().until(() -> node.log(0).machine().getLatestSnapshot() != null);
         }
-        Node back = joinAnew(victim);
+        Node back = rejoin(victim);
 
         cluster.awaitSameState(0, cluster.commit(0).index());
         assertThat(back.log(0).division().getRaftLog().getStartIndex()).isPositive();
     }
 
     @Test
-    void itKeepsItsNewIdOverRestartsAndWithAnotherLossItIsAThirdReplica() throws IOException {
+    void aRejoinedNodeKeepsItsReplicaIdAcrossRestartsUntilWipedAgain() throws IOException {
         wipe(victim);
-        String second = joinAnew(victim).log(0).replica();
+        String second = rejoin(victim).log(0).replica();
 
         for (int n = 1; n <= 3; n++) {
             cluster.stop(n);
@@ -104,53 +107,53 @@ class MembershipTest {
         cluster.awaitSameState(0, cluster.commit(0).index());
 
         wipe(victim);
-        assertThat(joinAnew(victim).log(0).replica()).isNotEqualTo(second);
+        assertThat(rejoin(victim).log(0).replica()).isNotEqualTo(second);
         cluster.awaitSameState(1, cluster.commit(1).index());
     }
 
     @Test
-    void whatALeaderHearsOfIsNotLost() {
+    void refusesToRemoveTheLeaderOrAResponsiveFollower() {
         leader = cluster.pinLeader(0);
         victim = leader % 3 + 1;
 
-        Log.Members answer = ask(0, victim, null);
+        Log.Members response = requestChange(0, victim, null);
 
-        assertThat(answer.obstacle()).contains("n" + victim + " has responded within");
-        assertThat(answer.replicas()).containsExactly("n1", "n2", "n3");
-        assertThat(ask(0, leader, null).obstacle()).contains("leads the group");
+        assertThat(response.obstacle()).contains("n" + victim + " has responded within");
+        assertThat(response.replicas()).containsExactly("n1", "n2", "n3");
+        assertThat(requestChange(0, leader, null).obstacle()).contains("leads the group");
     }
 
     @Test
-    void aNewReplicaComesInOnlyWhenTheLostOneHasLeft() {
+    void refusesToAddANodesNewReplicaBeforeItsOldReplicaIsRemoved() {
         cluster.pinLeader(0);
 
-        assertThat(ask(0, victim, ReplicaId.generate("n" + victim)).obstacle())
+        assertThat(requestChange(0, victim, ReplicaId.generate("n" + victim)).obstacle())
                 .contains("n" + victim + ", which must be removed first");
     }
 
     @Test
-    void aReplicaThatLeftDoesNotComeBack() throws IOException {
+    void aRemovedReplicaStopsAndCannotRejoin() throws IOException {
         Path saved = directory.resolve("saved");
         cluster.stop(victim);
         FileSystemUtils.copyRecursively(cluster.dataDir(victim), saved);
         FileSystemUtils.deleteRecursively(cluster.dataDir(victim));
-        leave(victim);
+        removeReplica(victim);
 
         Node old = cluster.create(victim, saved);
         old.raft().start();
 
-        await().atMost(PATIENCE).until(() -> !old.deaths().isEmpty());
-        assertThat(old.deaths().getFirst()).contains("the other nodes have removed replica n" + victim);
+        await().atMost(MAX_WAIT).until(() -> !old.fatalErrors().isEmpty());
+        assertThat(old.fatalErrors().getFirst()).contains("the other nodes have removed replica n" + victim);
         old.raft().closeAbruptly();
         cluster.pinLeader(0);
-        assertThat(ask(0, victim, "n" + victim).obstacle()).contains("cannot rejoin");
+        assertThat(requestChange(0, victim, "n" + victim).obstacle()).contains("cannot rejoin");
     }
 
     @Test
-    void aNodeThatStopsBeforeItIsLetInGoesOnUnderTheSameId() throws IOException {
+    void aJoiningNodeKeepsItsReplicaIdIfRestartedBeforeAdmission() throws IOException {
         wipe(victim);
-        leave(victim);
-        Node first = created(victim);
+        removeReplica(victim);
+        Node first = createJoiningNode(victim);
         first.raft().start();
         String replica = first.log(0).replica();
         first.raft().closeAbruptly();
@@ -159,20 +162,20 @@ class MembershipTest {
 
         assertThat(again.log(0).replica()).isEqualTo(replica);
         assertThat(again.raft().outside()).hasSize(2);
-        enter(victim, again);
+        addReplica(victim, again);
         cluster.awaitSameState(0, cluster.commit(0).index());
     }
 
     @Test
-    void aNodeWithDataDoesNotJoin() throws IOException {
+    void aNodeWithExistingDataDoesNotJoinAsANewReplica() throws IOException {
         cluster.stop(victim);
-        assertThat(created(victim).raft().enters()).isFalse();
+        assertThat(createJoiningNode(victim).raft().enters()).isFalse();
 
-        // A directory with half of it left is neither whole nor empty.
+        // A directory that has lost one of its groups is neither complete nor empty.
         try (Stream<Path> groups = Files.list(cluster.dataDir(victim).resolve("raft"))) {
             FileSystemUtils.deleteRecursively(groups.findFirst().orElseThrow());
         }
-        Node half = created(victim);
+        Node half = createJoiningNode(victim);
         assertThat(half.raft().enters()).isFalse();
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> half.raft().start())
@@ -183,45 +186,45 @@ class MembershipTest {
     private void wipe(int n) throws IOException {
         cluster.kill(n);
         FileSystemUtils.deleteRecursively(cluster.dataDir(n));
-        // As a start leaves it that was refused.
+        // A refused start leaves this lock file behind.
         Path acceptors = Files.createDirectories(cluster.dataDir(n).resolve("acceptors"));
         Files.createFile(acceptors.resolve("lock"));
     }
 
-    private Node created(int n) {
+    private Node createJoiningNode(int n) {
         return cluster.create(new Topology("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), true, null));
     }
 
-    private Node joinAnew(int n) {
-        leave(n);
-        Node node = created(n);
+    private Node rejoin(int n) {
+        removeReplica(n);
+        Node node = createJoiningNode(n);
         assertThat(node.raft().enters()).isTrue();
         cluster.start(n, node);
-        enter(n, node);
+        addReplica(n, node);
         return node;
     }
 
-    private void leave(int n) {
+    private void removeReplica(int n) {
         for (int group = 0; group < 2; group++) {
             settle(group, n, null);
         }
     }
 
-    private void enter(int n, Node node) {
+    private void addReplica(int n, Node node) {
         for (Log log : List.copyOf(node.raft().outside())) {
             settle(log.state().group(), n, log.replica());
-            await().atMost(PATIENCE).until(() -> log.status().caughtUp());
+            await().atMost(MAX_WAIT).until(() -> log.status().caughtUp());
         }
-        await().atMost(PATIENCE).until(() -> node.raft().outside().isEmpty());
+        await().atMost(MAX_WAIT).until(() -> node.raft().outside().isEmpty());
     }
 
     private void settle(int group, int n, @Nullable String replica) {
         await().pollDelay(Duration.ZERO)
-                .atMost(PATIENCE)
-                .until(() -> ask(group, n, replica).obstacle() == null);
+                .atMost(MAX_WAIT)
+                .until(() -> requestChange(group, n, replica).obstacle() == null);
     }
 
-    private Log.Members ask(int group, int n, @Nullable String replica) {
+    private Log.Members requestChange(int group, int n, @Nullable String replica) {
         return cluster.node(cluster.awaitLeader(group))
                 .log(group)
                 .settle("n" + n, replica)
@@ -229,7 +232,7 @@ class MembershipTest {
                 .join();
     }
 
-    private static int another(int one, int two) {
+    private static int thirdNode(int one, int two) {
         return 6 - one - two;
     }
 }

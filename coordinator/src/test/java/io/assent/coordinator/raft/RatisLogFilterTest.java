@@ -58,7 +58,7 @@ class RatisLogFilterTest {
     }
 
     @Test
-    void otherFaultsAreLogged() {
+    void tlsChecksumAndDiskErrorsAreStillLogged() {
         failAppend(Status.UNAVAILABLE, new SSLHandshakeException("PKIX path building failed"));
         failAppend(Status.INTERNAL, new IOException("Checksum mismatch"));
         ratis.error("{}: Failed appendEntries* {}", "n2", "request", new IOException("No space left on device"));

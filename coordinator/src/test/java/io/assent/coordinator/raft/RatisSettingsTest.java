@@ -12,7 +12,7 @@ import org.apache.ratis.util.ConcurrentUtils;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The engine's pools, made as the engine makes them. */
+/** Tests the thread pools that Ratis creates from Assent's settings. */
 class RatisSettingsTest {
 
     private static final int BURST = 100;
@@ -30,10 +30,10 @@ class RatisSettingsTest {
                                 ThreadPool.clientCached(settings), ThreadPool.clientSize(settings), name));
     }
 
-    /** One thread would make everything wait for a hand-over of leadership; one for each task has no bound. */
+    /** With a single thread, a leadership transfer would block all tasks. A thread per task would be unbounded. */
     @ParameterizedTest
     @ValueSource(strings = {"server", "client"})
-    void aBurstMakesAsManyThreadsAsAGroupMayHave(String name) throws InterruptedException {
+    void aBurstOfTasksGrowsThePoolToExactlyFourThreads(String name) throws InterruptedException {
         CountDownLatch busy = new CountDownLatch(THREADS);
         CountDownLatch end = new CountDownLatch(1);
         try (ThreadPoolExecutor pool = pool(name)) {

@@ -10,38 +10,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Writes down what a log tells. */
+/** Records the events that a log reports to its listener. */
 final class Recorder implements Log.Listener {
 
-    sealed interface Told {}
+    sealed interface Event {}
 
-    record Applied(BatchId id, long index, long term, List<ApplyResult> facts) implements Told {}
+    record Applied(BatchId id, long index, long term, List<ApplyResult> results) implements Event {}
 
-    record Refused(BatchId id) implements Told {}
+    record Refused(BatchId id) implements Event {}
 
-    record Unknown(BatchId id) implements Told {}
+    record Unknown(BatchId id) implements Event {}
 
-    record Gained(long term) implements Told {}
+    record Gained(long term) implements Event {}
 
-    record Lost() implements Told {}
+    record Lost() implements Event {}
 
-    private final List<Told> all = new CopyOnWriteArrayList<>();
-    private final Map<BatchId, List<Told>> byBatch = new ConcurrentHashMap<>();
-    private final Map<BatchId, CompletableFuture<Told>> first = new ConcurrentHashMap<>();
+    private final List<Event> all = new CopyOnWriteArrayList<>();
+    private final Map<BatchId, List<Event>> byBatch = new ConcurrentHashMap<>();
+    private final Map<BatchId, CompletableFuture<Event>> first = new ConcurrentHashMap<>();
 
     @Override
-    public void applied(BatchId id, long index, long term, List<ApplyResult> facts) {
-        note(id, new Applied(id, index, term, facts));
+    public void applied(BatchId id, long index, long term, List<ApplyResult> results) {
+        addResult(id, new Applied(id, index, term, results));
     }
 
     @Override
     public void refused(BatchId id) {
-        note(id, new Refused(id));
+        addResult(id, new Refused(id));
     }
 
     @Override
     public void unknown(BatchId id) {
-        note(id, new Unknown(id));
+        addResult(id, new Unknown(id));
     }
 
     @Override
@@ -54,24 +54,24 @@ final class Recorder implements Log.Listener {
         all.add(new Lost());
     }
 
-    private void note(BatchId id, Told told) {
-        all.add(told);
-        byBatch.computeIfAbsent(id, key -> new CopyOnWriteArrayList<>()).add(told);
-        first(id).complete(told);
+    private void addResult(BatchId id, Event event) {
+        all.add(event);
+        byBatch.computeIfAbsent(id, key -> new CopyOnWriteArrayList<>()).add(event);
+        first(id).complete(event);
     }
 
-    /** The first thing that is told of a batch. */
-    CompletableFuture<Told> first(BatchId id) {
+    /** Returns a future for the first result of a batch. */
+    CompletableFuture<Event> first(BatchId id) {
         return first.computeIfAbsent(id, key -> new CompletableFuture<>());
     }
 
-    /** Everything that was told, in order. */
-    List<Told> all() {
+    /** Returns all events in order. */
+    List<Event> all() {
         return new ArrayList<>(all);
     }
 
-    /** What was told of a batch: one thing, when all is well. */
-    List<Told> of(BatchId id) {
+    /** Returns the results of a batch. A correct log reports exactly one. */
+    List<Event> of(BatchId id) {
         return byBatch.getOrDefault(id, List.of());
     }
 }

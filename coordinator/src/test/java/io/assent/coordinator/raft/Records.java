@@ -9,7 +9,7 @@ import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.SlotRange;
 import java.util.List;
 
-/** Records of a group with a fixed incarnation. */
+/** Creates log records and transaction IDs for a group with a fixed incarnation. */
 final class Records {
 
     static final long INCARNATION = 0x0123_4567_89ab_cdefL;

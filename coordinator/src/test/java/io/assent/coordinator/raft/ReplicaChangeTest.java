@@ -31,12 +31,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.FileSystemUtils;
 
-/** Restarts replicas whose logs lag behind a change of the voters. A copy of an old log stands in for a crash. */
+/** Tests restarts of replicas whose logs lag behind a change of the voters. A copy of an old log simulates a crash. */
 @SystemTest
 @Tag("E9")
 class ReplicaChangeTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(90);
 
     @TempDir
     private Path directory;
@@ -58,7 +58,7 @@ class ReplicaChangeTest {
                         ClusterNode.State.ACTIVE))
                 .toList();
         RaftNode alone = start(1, Placement.initial(nodes.subList(0, 1), 1, 1));
-        await().atMost(PATIENCE)
+        await().atMost(MAX_WAIT)
                 .until(() ->
                         alone.voters(0).filter(ReplicaChange.Voters::stable).isPresent());
         stopAll();
@@ -101,17 +101,17 @@ class ReplicaChangeTest {
     void aReplicaThatIsStillBeingCopiedStartsNoElection() {
         Catalog catalog = adding("n2", "n1");
         add(catalog);
-        // Ratis would activate n2, which its log lists. Its copy is incomplete, because nobody has logged PLACEMENT.
+        // Ratis would activate n2, which its log lists. Its copy is incomplete, because PLACEMENT is not logged yet.
         RaftNode copy = start(2, catalog);
         RaftServer.Division division =
                 Objects.requireNonNull(((GroupLog) copy.hosted().getFirst()).division());
-        await().atMost(PATIENCE).until(() -> division.getInfo().isCandidate());
+        await().atMost(MAX_WAIT).until(() -> division.getInfo().isCandidate());
 
         assertThat(Thread.getAllStackTraces().keySet())
                 .noneMatch(thread -> thread.getName().matches("n2@.*LeaderElection.*"));
 
         RaftNode first = start(1, catalog);
-        await().atMost(PATIENCE).until(() -> first.voters(0).isPresent());
+        await().atMost(MAX_WAIT).until(() -> first.voters(0).isPresent());
         Log log = first.hosted().getFirst();
         Recorder recorder = new Recorder();
         log.listen(recorder);
@@ -120,35 +120,35 @@ class ReplicaChangeTest {
             Log.BatchId batch = LogCluster.nextBatch();
             long term = log.leadership().term();
             log.append(batch, term, List.of(new LogRecord.Placed(1, List.of("n1", "n2"))));
-            return (LogCluster.awaitTold(recorder, batch) instanceof Recorder.Applied applied && applied.term() == term)
+            return (LogCluster.awaitResult(recorder, batch) instanceof Recorder.Applied applied && applied.term() == term)
                     || copy.voters(0).isPresent();
         });
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(MAX_WAIT).until(() -> {
             var unused = log.handOver(any -> true);
             return copy.voters(0).isPresent();
         });
     }
 
     @Test
-    void aBusyLeaderThatHasLostTheSenderOfANewReplicaStartsANewTerm() {
+    void aLeaderUnderLoadStartsANewTermIfReplicationToANewReplicaStalls() {
         Catalog catalog = adding("n2", "n1");
         RaftNode first = start(1, catalog);
         GroupLog log = (GroupLog) first.hosted().getFirst();
         RaftServer.Division division = Objects.requireNonNull(log.division());
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(MAX_WAIT).until(() -> {
             first.reconfigure(0, nodes.getLast(), true);
             return !Replicas.followers(division).isEmpty();
         });
         long term = log.leadership().term();
 
         restartSenders(division);
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(MAX_WAIT).until(() -> {
             log.append(LogCluster.nextBatch(), term, List.of());
             return first.needsNewTerm(0) || log.leadership().term() != term;
         });
 
         start(2, catalog);
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(MAX_WAIT).until(() -> {
             log.append(LogCluster.nextBatch(), log.leadership().term(), List.of());
             if (first.needsNewTerm(0)) {
                 var unused = log.handOver(any -> true);
@@ -178,7 +178,7 @@ class ReplicaChangeTest {
     private void add(Catalog catalog) {
         RaftNode first = start(1, catalog);
         start(2, catalog);
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(MAX_WAIT).until(() -> {
             first.reconfigure(0, nodes.getLast(), true);
             return hasTwoVoters(first);
         });
@@ -186,7 +186,7 @@ class ReplicaChangeTest {
     }
 
     @Test
-    void aNewReplicaThatMissedItsAdditionStillVotes() throws IOException {
+    void aNewReplicaVotesEvenIfItsLogLacksTheEntryThatAddedIt() throws IOException {
         Path early = directory.resolve("early");
         FileSystemUtils.copyRecursively(cluster.dataDir(1).resolve("raft"), early);
         Catalog catalog = adding("n2", "n1");
@@ -197,10 +197,10 @@ class ReplicaChangeTest {
         RaftNode lagging = start(2, catalog);
         RaftServer.Division division =
                 Objects.requireNonNull(((GroupLog) lagging.hosted().getFirst()).division());
-        await().atMost(PATIENCE).until(() -> division.getInfo().isCandidate());
+        await().atMost(MAX_WAIT).until(() -> division.getInfo().isCandidate());
 
         RaftNode restarted = start(1, catalog);
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(MAX_WAIT).until(() -> {
             assertThat(lagging.isClosed(0))
                     .as("closed as a candidate that is not a voter")
                     .isFalse();

@@ -16,6 +16,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests reading the replication progress of followers from Ratis. */
 class ReplicasTest {
 
     private static final List<Follower> FOLLOWERS = List.of(new Follower("n2", 10, 900), new Follower("n3", 20, 7));

@@ -1,8 +1,8 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static io.assent.coordinator.raft.LogCluster.append;
-import static io.assent.coordinator.raft.LogCluster.awaitTold;
+import static io.assent.coordinator.raft.LogCluster.awaitResult;
 import static io.assent.coordinator.raft.LogCluster.eventually;
 import static io.assent.coordinator.raft.LogCluster.nextBatch;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes, three groups. */
+/** Tests replication and changes of leader in a shared cluster of three nodes and three groups. */
 @TestInstance(Lifecycle.PER_CLASS)
 class ReplicationTest {
 
@@ -66,9 +66,9 @@ class ReplicationTest {
     }
 
     @Test
-    void factsComeInTheOrderOfTheLogAndOfTheRecords() {
+    void reportsResultsInTheOrderOfTheBatchesAndTheirRecords() {
         Node leader = cluster.node(cluster.pinLeader(0));
-        Recorder told = leader.told(0);
+        Recorder recorder = leader.recorder(0);
         long term = leader.log(0).leadership().term();
         List<BatchId> batches = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
@@ -86,9 +86,9 @@ class ReplicationTest {
                                     Records.aborted(second),
                                     Records.decided(second)));
         }
-        batches.forEach(id -> awaitTold(told, id));
+        batches.forEach(id -> awaitResult(recorder, id));
 
-        List<Recorder.Applied> applied = told.all().stream()
+        List<Recorder.Applied> applied = recorder.all().stream()
                 .filter(Recorder.Applied.class::isInstance)
                 .map(Recorder.Applied.class::cast)
                 .filter(event -> batches.contains(event.id()))
@@ -96,34 +96,34 @@ class ReplicationTest {
         assertThat(applied).extracting(Recorder.Applied::id).containsExactlyElementsOf(batches);
         assertThat(applied).extracting(Recorder.Applied::index).isSorted().doesNotHaveDuplicates();
         assertThat(applied)
-                .allSatisfy(event -> assertThat(event.facts())
+                .allSatisfy(event -> assertThat(event.results())
                         .containsExactly(Known.APPLIED, Known.COMMITTED, Known.ABORTED, Known.ABORTED));
         cluster.awaitSameState(0, applied.getLast().index());
     }
 
     @Test
-    void onlyTheNodeThatHandedABatchOverIsTold() {
+    void onlyTheNodeThatSubmittedABatchReceivesItsResult() {
         int n = cluster.awaitLeader(1);
         Recorder.Applied applied = cluster.commit(1, Records.decided(termId(1, n, 1)));
 
         cluster.awaitSameState(1, applied.index());
         assertThat(cluster.running().stream()
-                        .filter(node -> !node.told(1).of(applied.id()).isEmpty()))
+                        .filter(node -> !node.recorder(1).of(applied.id()).isEmpty()))
                 .hasSize(1);
     }
 
     @Test
-    void anEmptyBatchIsAnEntryOfItsOwn() {
+    void anEmptyBatchStillAppendsALogEntry() {
         long before = cluster.node(cluster.awaitLeader(0)).log(0).appliedIndex();
 
         Recorder.Applied barrier = cluster.commit(0);
 
         assertThat(barrier.index()).isGreaterThan(before);
-        assertThat(barrier.facts()).isEmpty();
+        assertThat(barrier.results()).isEmpty();
     }
 
     @Test
-    void leadershipIsHandedToTheOneThatIsNamed() {
+    void transfersLeadershipToTheRequestedReplica() {
         Log log = cluster.node(cluster.awaitLeader(2)).log(2);
         String chosen = log.status().replicas().stream()
                 .map(Replica::id)
@@ -138,22 +138,22 @@ class ReplicationTest {
     }
 
     @Test
-    void aFollowerRefuses() {
+    void aFollowerRefusesToAppendABatch() {
         Node leader = cluster.node(cluster.pinLeader(0));
         Node follower = cluster.running().stream()
                 .filter(node -> !node.equals(leader))
                 .findFirst()
                 .orElseThrow();
-        ApplyResult standing = factOf(follower, Records.id(0, 1, 5_000));
+        ApplyResult before = outcomeOf(follower, Records.id(0, 1, 5_000));
 
-        Recorder.Told told = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
+        Recorder.Event result = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
 
-        assertThat(told).isInstanceOf(Recorder.Refused.class);
-        assertThat(factOf(follower, Records.id(0, 1, 5_000))).isEqualTo(standing);
+        assertThat(result).isInstanceOf(Recorder.Refused.class);
+        assertThat(outcomeOf(follower, Records.id(0, 1, 5_000))).isEqualTo(before);
     }
 
     @Test
-    void aBatchThatIsTooLargeIsRefusedAndTheLeaderStays() {
+    void anOversizedBatchIsRefusedWithoutAChangeOfLeader() {
         Node leader = cluster.node(cluster.pinLeader(2));
         long term = leader.log(2).leadership().term();
         var record = Records.decided(Records.id(2, term, 1));
@@ -162,13 +162,13 @@ class ReplicationTest {
 
         leader.log(2).append(id, term, many);
 
-        assertThat(awaitTold(leader.told(2), id)).isInstanceOf(Recorder.Refused.class);
+        assertThat(awaitResult(leader.recorder(2), id)).isInstanceOf(Recorder.Refused.class);
         assertThat(append(leader, 2, record)).isInstanceOf(Recorder.Applied.class);
         assertThat(leader.log(2).leadership().term()).isEqualTo(term);
     }
 
     @Test
-    void aDecisionAsLargeAsAnEntryIsApplied() {
+    void aDecisionCloseToTheMaximumEntrySizeIsApplied() {
         Node leader = cluster.node(cluster.pinLeader(2));
         long term = leader.log(2).leadership().term();
         List<Member> members = IntStream.range(0, 128)
@@ -178,11 +178,11 @@ class ReplicationTest {
         var decision = new LogRecord.Decided(Records.id(2, term, 2), members, 1_000);
         assertThat(LogRecordCodec.encode(List.of(decision))).hasSizeGreaterThan(Log.MAX_ENTRY_BYTES * 97 / 100);
 
-        assertThat(cluster.commit(2, decision).facts()).containsExactly(Known.COMMITTED);
+        assertThat(cluster.commit(2, decision).results()).containsExactly(Known.COMMITTED);
     }
 
     @Test
-    void aRequestThatIsNotOfTheLeadersProcessIsNotAppended() throws IOException {
+    void rejectsAWriteFromAnExternalRaftClient() throws IOException {
         Node leader = cluster.node(cluster.pinLeader(1));
         long end = leader.log(1).division().getRaftLog().getNextIndex();
 
@@ -208,33 +208,33 @@ class ReplicationTest {
         int old = cluster.pinLeader(0);
         long oldTerm = cluster.node(old).log(0).leadership().term();
         TransactionId id = Records.id(0, oldTerm, 7_000);
-        assertThat(cluster.commit(0, Records.decided(id)).facts()).containsExactly(Known.COMMITTED);
+        assertThat(cluster.commit(0, Records.decided(id)).results()).containsExactly(Known.COMMITTED);
         Recorder.Applied last = cluster.commit(0);
 
         Node killed = cluster.kill(old);
 
         Node leader = cluster.node(cluster.pinLeader(0));
 
-        assertThat(killed.told(0).all().getLast()).isEqualTo(new Recorder.Lost());
+        assertThat(killed.recorder(0).all().getLast()).isEqualTo(new Recorder.Lost());
         long term = leader.log(0).leadership().term();
         assertThat(term).isGreaterThan(oldTerm);
         assertThat(leader.log(0).appliedIndex()).isGreaterThan(last.index());
         assertThat(leader.log(0).state().lastTerm()).isGreaterThanOrEqualTo(term);
         assertThat(leader.log(0).state().read(id)).isInstanceOf(TransactionStatus.Open.class);
-        eventually().untilAsserted(() -> assertThat(leader.told(0).all()).contains(new Recorder.Gained(term)));
+        eventually().untilAsserted(() -> assertThat(leader.recorder(0).all()).contains(new Recorder.Gained(term)));
 
-        cluster.comeBack(old);
+        cluster.restartAndCatchUp(old);
         cluster.awaitSameState(0, leader.log(0).appliedIndex());
     }
 
     @Test
-    void aReplicaThatComesBackFollowsAndIsListed() {
+    void aRestartedReplicaCatchesUpAndIsListedWithoutLag() {
         int n = cluster.awaitLeader(1);
         int away = n % 3 + 1;
         cluster.stop(away);
         Recorder.Applied applied = cluster.commit(1, Records.decided(termId(1, cluster.awaitLeader(1), 77)));
 
-        cluster.comeBack(away);
+        cluster.restartAndCatchUp(away);
         cluster.awaitSameState(1, applied.index());
 
         Node leader = cluster.node(cluster.pinLeader(1));
@@ -247,7 +247,7 @@ class ReplicationTest {
     }
 
     @Test
-    void stoppingTheLeaderHandsItsGroupsOver() {
+    void anotherNodeLeadsAfterTheLeaderShutsDown() {
         int old = cluster.pinLeader(2);
         cluster.stop(old);
 
@@ -255,18 +255,18 @@ class ReplicationTest {
 
         assertThat(next).isNotEqualTo(old);
         assertThat(append(cluster.node(next), 2)).isInstanceOf(Recorder.Applied.class);
-        cluster.comeBack(old);
+        cluster.restartAndCatchUp(old);
     }
 
     @Test
-    void anEntryMakesAReplicaFresh() {
+    void everyReplicaReportsBoundedStalenessAfterApplyingANewEntry() {
         cluster.pinLeader(0);
         // The estimate needs a sample from before the entry. A replica has taken one when it reports caughtUp.
         eventually().until(() -> cluster.running().stream().allMatch(node -> node.log(0).status().caughtUp()));
         Recorder.Applied applied = cluster.commit(0);
         for (Node node : cluster.running()) {
             eventually().until(() -> node.log(0).appliedIndex() >= applied.index());
-            assertThat(node.log(0).staleMillis()).isLessThan(PATIENCE.toMillis());
+            assertThat(node.log(0).staleMillis()).isLessThan(MAX_WAIT.toMillis());
         }
     }
 
@@ -274,7 +274,7 @@ class ReplicationTest {
         return Records.id(group, cluster.node(node).log(group).leadership().term(), sequence);
     }
 
-    private static ApplyResult factOf(Node node, TransactionId id) {
+    private static ApplyResult outcomeOf(Node node, TransactionId id) {
         return node.log(0).state().read(id) instanceof TransactionStatus.Open ? Known.COMMITTED : Known.DEAD;
     }
 }

@@ -11,14 +11,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A restore persists the version of the backup with the data, so that no earlier release can open that data. */
+/** Tests that a restore persists the backup's cluster version, so that no earlier release can open the data. */
 class RestoredVersionTest {
 
     @TempDir
     private Path directory;
 
     @Test
-    void markerHasTheVersionOfTheBackupBeforeTheGroupsStart() throws IOException {
+    void restorePersistsTheClusterVersionOfTheBackupBeforeTheGroupsStart() throws IOException {
         try (LogCluster cluster = new LogCluster(directory, 1, 1, Map.of()).startAll()) {
             assertThat(restoredVersionAfter(cluster, Records.founded())).isZero();
             assertThat(restoredVersionAfter(cluster, new LogRecord.Version(1))).isOne();

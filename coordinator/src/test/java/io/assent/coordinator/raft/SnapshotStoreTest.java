@@ -58,7 +58,7 @@ class SnapshotStoreTest {
     }
 
     @Test
-    void anOlderSnapshotDoesNotStandInForALostOne() throws IOException {
+    void openingFailsIfTheLatestSnapshotIsMissingEvenIfAnOlderSnapshotExists() throws IOException {
         SnapshotStore store = open();
         publish(store, 10);
         Files.delete(publish(store, 20).path());
@@ -67,7 +67,7 @@ class SnapshotStoreTest {
     }
 
     @Test
-    void nothingIsPublishedIntoADirectoryThatIsBeingReplaced() throws IOException {
+    void publishingASnapshotFailsWhileAnotherIsBeingInstalled() throws IOException {
         SnapshotStore store = open();
         store.beginInstallation();
 

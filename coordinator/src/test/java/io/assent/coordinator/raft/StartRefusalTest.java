@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
-/** A replica that may have forgotten what it voted or acknowledged must not come back under its old name. */
+/**
+ * Tests the checks that stop a node from starting. Above all, a replica that may have lost a vote or an acknowledged
+ * entry must not restart under its old ID.
+ */
 @SystemTest
 class StartRefusalTest {
 
@@ -65,7 +68,7 @@ class StartRefusalTest {
     }
 
     @Test
-    void aMarkerElsewhereNoticesThatTheWholeDirectoryIsGone() throws IOException {
+    void aMarkerFileOutsideTheDataDirectoryDetectsTheLossOfThatDirectory() throws IOException {
         Path marker = directory.resolve("elsewhere").resolve("marker");
         try (LogCluster other =
                 new LogCluster(directory.resolve("other"), 1, 1, Map.of("marker", marker.toString())).startAll()) {
@@ -77,7 +80,7 @@ class StartRefusalTest {
     }
 
     @Test
-    void dataWithoutAMarkerGetOne() throws IOException {
+    void aMissingMarkerFileIsRecreatedFromTheExistingData() throws IOException {
         cluster.stop(1);
         Files.delete(data.resolve("node"));
 
@@ -89,7 +92,7 @@ class StartRefusalTest {
     }
 
     @Test
-    void theDataOfAnotherNodeAreNotTouched() {
+    void startupFailsIfTheDataBelongsToAnotherNode() {
         cluster.stop(1);
         Topology foreign = alone("n2", data);
 
@@ -99,14 +102,14 @@ class StartRefusalTest {
     }
 
     @Test
-    void otherGroupsThanAtTheFirstStartAreRefused() {
+    void startupFailsIfTheGroupsDifferFromTheFirstStart() {
         cluster.stop(1);
 
         assertRefused(cluster.create(alone("n1", data))).withMessageContaining("was created with groups [0, 1]");
     }
 
     @Test
-    void otherMembersThanAtTheFirstStartAreRefused() {
+    void startupFailsIfTheMembersDifferFromTheFirstStart() {
         cluster.stop(1);
         Topology grown = new Topology(
                 "n1",
@@ -118,7 +121,7 @@ class StartRefusalTest {
     }
 
     @Test
-    void aLostVoteIsNotReplaced() throws IOException {
+    void startupFailsIfTheRaftVoteFileIsEmpty() throws IOException {
         cluster.stop(1);
         Files.write(groupDirectory(0).resolve("current").resolve("raft-meta"), new byte[0]);
 
@@ -126,14 +129,14 @@ class StartRefusalTest {
     }
 
     @Test
-    void aDirectoryThatIsInUseIsLeftAlone() {
+    void startupFailsIfTheDataDirectoryIsInUseAndTheOwnerKeepsRunning() {
         assertRefused(cluster.create(1, data)).withMessageContaining("in use by another process");
 
         assertThat(append(cluster.node(1), 0)).isInstanceOf(Recorder.Applied.class);
     }
 
     @Test
-    void anAddressThatIsInUseIsTold() throws IOException {
+    void startupFailsIfTheRaftAddressIsInUse() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Topology topology = new Topology(
                     "n1",
@@ -146,7 +149,7 @@ class StartRefusalTest {
     }
 
     @Test
-    void anOpenNetworkNeedsCertificatesOrAWord() {
+    void startupFailsOnANonLoopbackAddressWithoutTls() {
         Topology topology = new Topology(
                 "n1",
                 directory.resolve("fresh"),
@@ -161,7 +164,7 @@ class StartRefusalTest {
                 .isThrownBy(() -> node.raft().start());
     }
 
-    /** One node with one group, reachable from nowhere. */
+    /** Returns the topology of a standalone node with one group. */
     private static Topology alone(String self, Path data) {
         return new Topology(
                 self,

@@ -1,6 +1,6 @@
 package io.assent.coordinator.raft;
 
-import static io.assent.coordinator.raft.LogCluster.PATIENCE;
+import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -47,7 +47,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Covers the time between the append of an entry and its commit, and other behavior of Ratis that Assent depends on.
+ * Tests the time between the append of an entry and its commit, and other behavior of Ratis that Assent depends on.
  *
  * <p>The election timeouts are so long that only the tests start elections. They delay a commit by holding the monitor
  * of the leader's watermark, which stalls its log writer like a slow disk, while it still replicates.
@@ -185,7 +185,7 @@ class UncommittedEntriesTest {
 
     /** Ratis would fall back to the initial members, and count the removed replica towards a majority. */
     @Test
-    void aReplicaThatNoLongerKnowsTheMembersDoesNotStart() throws IOException {
+    void aReplicaDoesNotStartIfItsMembershipFileIsLostAndItsLogIsPurged() throws IOException {
         start(Map.of("segment.size", "4KB", "segment.preallocated", "4KB", "snapshot.threshold", "30"));
         assertThat(changeMembers(peers(1, 2)).join().isSuccess()).isTrue();
         long changed = division(1).getRaftConf().getLogEntryIndex();
@@ -205,7 +205,7 @@ class UncommittedEntriesTest {
     /** A pause that is as long as the timeout fails the change, so the test then tries again. */
     @Test
     @FullTierTest
-    void theStagingTimeoutLimitsSilenceRatherThanCatchingUp() throws IOException {
+    void aResponsiveReplicaMayTakeLongerThanTheStagingTimeoutToCatchUp() throws IOException {
         start(Map.of("staging-timeout", "2s"));
         assertThat(changeMembers(peers(1, 2)).join().isSuccess()).isTrue();
         GroupLog joiner = replaceThirdNode();
@@ -303,7 +303,7 @@ class UncommittedEntriesTest {
     private static void until(Callable<Boolean> condition) {
         await().pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))
-                .atMost(PATIENCE)
+                .atMost(MAX_WAIT)
                 .until(condition);
     }
 

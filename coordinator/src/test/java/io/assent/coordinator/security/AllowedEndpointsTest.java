@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests which participant URLs the host allowlist accepts. */
 class AllowedEndpointsTest {
 
     @ParameterizedTest
@@ -34,7 +35,7 @@ class AllowedEndpointsTest {
         "2001:db8::1, http://[2001:0db8:0:0::1]:80/",
         "10.0.0.0/31, http://10.0.0.1/"
     })
-    void allowsWhatARuleNames(String rule, String url) {
+    void allowsAUrlThatMatchesARule(String rule, String url) {
         assertThat(new AllowedEndpoints(List.of("other", rule)).refuses(url)).isEmpty();
     }
 
@@ -65,12 +66,12 @@ class AllowedEndpointsTest {
         "127.0.0.0/8, http://0177.0.0.1/",
         "::/0, http://10.0.0.1/"
     })
-    void refusesEveryOtherHost(String rule, String url) {
+    void rejectsAUrlThatMatchesNoRule(String rule, String url) {
         assertThat(new AllowedEndpoints(List.of(rule)).refuses(url)).isPresent();
     }
 
     @Test
-    void anUnderscoreInTheHostIsNamedWithWhatToDo() {
+    void rejectsAHostWithAnUnderscoreAndSuggestsHyphens() {
         assertThat(new AllowedEndpoints(List.of("*")).refuses("http://user@bank_a:8080/x_y"))
                 .hasValueSatisfying(refused -> {
                     assertThat(refused.kind()).isEqualTo(AllowedEndpoints.Refusal.NOT_A_URL);
@@ -84,12 +85,12 @@ class AllowedEndpointsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"http://localhost:1/", "http://127.0.0.1/", "http://127.9.9.9/", "http://[::1]/x"})
-    void loopbackIsLoopback(String url) {
+    void loopbackOnlyAllowsLocalhostAndLoopbackAddresses(String url) {
         assertThat(AllowedEndpoints.loopbackOnly().refuses(url)).isEmpty();
     }
 
     @Test
-    void anIpv4AddressInsideIpv6IsTheIpv4Address() {
+    void loopbackOnlyRejectsARemoteIpv4AddressMappedToIpv6() {
         assertThat(AllowedEndpoints.loopbackOnly().refuses("http://[::ffff:10.0.0.1]/"))
                 .isPresent();
     }
@@ -98,7 +99,7 @@ class AllowedEndpointsTest {
     @ValueSource(
             strings = {"http://u@bank/", "http://u:p@bank/", "http://bank/#f", "file:///etc/passwd", "jar:http://bank!/"
             })
-    void refusesWhatIsNoPlainHttpUrl(String url) {
+    void rejectsAUrlWithUserInfoAFragmentOrANonHttpScheme(String url) {
         assertThat(new AllowedEndpoints(List.of("*")).refuses(url)).isPresent();
     }
 
@@ -116,7 +117,7 @@ class AllowedEndpointsTest {
                 "[bank]",
                 "[]"
             })
-    void refusesARuleThatItCannotRead(String rule) {
+    void rejectsAMalformedRule(String rule) {
         assertThatThrownBy(() -> new AllowedEndpoints(List.of(rule))).isInstanceOf(IllegalArgumentException.class);
     }
 }

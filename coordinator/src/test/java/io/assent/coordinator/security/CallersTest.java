@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
+/** Tests the authentication of callers by shared and per-client secrets, including their rotation. */
 class CallersTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
@@ -48,12 +49,12 @@ class CallersTest {
         return caller == null ? null : caller.name();
     }
 
-    private static @Nullable String who(Callers callers, String secret) {
+    private static @Nullable String callerName(Callers callers, String secret) {
         return nameOf(callers.identify("Bearer " + secret));
     }
 
     @Test
-    void whereThereIsNoSecretEverybodyMayDoEverything() {
+    void allCallersAreUnrestrictedIfNoSecretIsConfigured() {
         Callers callers = TestSecurity.callers(settings(null, null));
 
         assertThat(callers.requiresAuthentication()).isFalse();
@@ -62,7 +63,7 @@ class CallersTest {
     }
 
     @Test
-    void whoeverKnowsTheSharedSecretMayDoEverything() {
+    void onlyTheExactSharedSecretAuthenticatesAndGrantsAllPermissions() {
         Callers callers = TestSecurity.callers(settings(SECRET, null));
 
         assertThat(callers.identify("Bearer " + SECRET)).isEqualTo(Caller.SHARED);
@@ -79,7 +80,7 @@ class CallersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "short", "0123456789abcdef0123456789abcde", "with space 0123456789abcdef0123456789"})
-    void refusesToStartWithAWeakOneAndDoesNotShowIt(String weak) {
+    void rejectsAWeakSharedSecretWithoutRevealingIt(String weak) {
         assertThatThrownBy(() -> TestSecurity.callers(settings(weak, null)))
                 .isInstanceOf(SecurityPropertyException.class)
                 .satisfies(e -> assertThat(weak.isEmpty() || !e.getMessage().contains(weak))
@@ -99,39 +100,39 @@ class CallersTest {
     }
 
     @Test
-    void aClientIsKnownByEitherOfItsTwoSecretsAndShowsTheFirst() {
+    void acceptsBothSecretsOfAClientAndSendsTheFirstToOtherNodes() {
         Callers callers = callers(client("a", NEW + ", " + OLD, null), client("b", SECRET, null));
 
-        assertThat(who(callers, OLD)).isEqualTo("a");
-        assertThat(who(callers, NEW)).isEqualTo("a");
-        assertThat(who(callers, SECRET)).isEqualTo("b");
+        assertThat(callerName(callers, OLD)).isEqualTo("a");
+        assertThat(callerName(callers, NEW)).isEqualTo("a");
+        assertThat(callerName(callers, SECRET)).isEqualTo("b");
         assertThat(callers.identify("Bearer " + NEW + OLD)).isNull();
         assertThat(callers.identify(null)).isNull();
         assertThat(callers.nodeAuthorization()).contains("Bearer " + NEW);
     }
 
     @Test
-    void aChangedFileCountsAfterASecondWithoutARestart(@TempDir Path directory) throws IOException {
+    void aChangedSecretFileTakesEffectAfterTheReloadInterval(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD);
         Callers callers = callers(client("a", null, file));
 
         Files.writeString(file, NEW + "\n" + OLD + "\n");
-        assertThat(who(callers, NEW))
+        assertThat(callerName(callers, NEW))
                 .as("the file is not read for each request")
                 .isNull();
         nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
 
-        assertThat(who(callers, NEW)).isEqualTo("a");
-        assertThat(who(callers, OLD)).isEqualTo("a");
+        assertThat(callerName(callers, NEW)).isEqualTo("a");
+        assertThat(callerName(callers, OLD)).isEqualTo("a");
         Files.writeString(file, NEW);
         nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
-        assertThat(who(callers, OLD)).isNull();
+        assertThat(callerName(callers, OLD)).isNull();
         assertThat(callers.nodeAuthorization()).contains("Bearer " + NEW);
     }
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void aFileThatCannotBeUsedLocksNobodyOutAndIsReportedOnce(@TempDir Path directory, CapturedOutput output)
+    void anInvalidSecretFileKeepsThePreviousSecretAndIsLoggedOnce(@TempDir Path directory, CapturedOutput output)
             throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD);
         Callers callers = callers(client("a", null, file));
@@ -139,7 +140,7 @@ class CallersTest {
         for (String bad : new String[] {"", "hunter2"}) {
             Files.writeString(file, bad);
             nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
-            assertThat(who(callers, OLD)).isEqualTo("a");
+            assertThat(callerName(callers, OLD)).isEqualTo("a");
         }
 
         assertThat(output.getOut())
@@ -147,9 +148,9 @@ class CallersTest {
                 .doesNotContain("hunter2");
     }
 
-    /** Else the one whose file was changed by mistake could act in the name of the other. */
+    /** Otherwise a client whose file was changed by mistake could impersonate the other client. */
     @Test
-    void aSecretThatTwoClientsHaveCameToShareIsNobodys(@TempDir Path directory) throws IOException {
+    void aSecretSharedByTwoClientsAfterAReloadAuthenticatesNeither(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD);
         Callers callers = callers(client("a", null, file), client("b", SECRET, null));
 
@@ -159,11 +160,11 @@ class CallersTest {
         assertThat(callers.identify("Bearer " + SECRET)).isNull();
         Files.writeString(file, NEW + "\n" + NEW);
         nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
-        assertThat(who(callers, NEW)).as("twice the same is harmless").isEqualTo("a");
+        assertThat(callerName(callers, NEW)).as("a client may list the same secret twice").isEqualTo("a");
     }
 
     @Test
-    void participantsAreShownASecretThatGivesNoRightHere() {
+    void theSecretSentToParticipantsDoesNotAuthenticateAtTheCoordinator() {
         SecurityProperties settings = TestSecurity.properties(null, null, List.of(client("nodes", NEW, null)), SECRET);
         Callers callers = TestSecurity.callers(settings);
         Credentials credentials = Credentials.of(settings, callers);
@@ -175,7 +176,7 @@ class CallersTest {
     }
 
     @Test
-    void withTheSharedSecretAloneEverybodyIsShownThatOne() {
+    void sendsTheSharedSecretToNodesAndParticipantsIfNoOtherIsConfigured() {
         SecurityProperties settings = settings(SECRET, null);
         Credentials credentials = Credentials.of(settings, TestSecurity.callers(settings));
 
@@ -185,7 +186,7 @@ class CallersTest {
     }
 
     @Test
-    void noSecretIsShownAsText() {
+    void toStringRevealsNoSecret() {
         SecurityProperties settings = TestSecurity.properties(SECRET, null, List.of(client("a", NEW, null)), OLD);
 
         assertThat(settings.toString() + BearerToken.of(SECRET)).doesNotContain(SECRET, NEW, OLD);

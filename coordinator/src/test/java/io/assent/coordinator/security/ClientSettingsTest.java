@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With which clients a coordinator starts, and what it says when it does not. */
+/** Tests the validation of {@code assent.security.clients} at startup, and its error messages. */
 class ClientSettingsTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
@@ -50,25 +50,25 @@ class ClientSettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "<b>", "x234567890x234567890x234567890x234567890x234567890x234567890x2345"})
-    void aNameIsNeeded(String name) {
+    void rejectsAMissingOrInvalidClientName(String name) {
         assertRefused("clients[1].name is missing", "name of the service", client(name, "shop-" + SECRET));
         assertRefused("clients[1].name is missing", "name of the service", client(null, "shop-" + SECRET));
     }
 
     @Test
-    void aNameHasOneClient() {
+    void rejectsADuplicateClientName() {
         assertRefused("clients[1].name is \"bank\"", "a unique name", client("bank", "shop-" + SECRET));
     }
 
     @Test
-    void aSecretIsLong() {
+    void rejectsAShortClientSecret() {
         assertSecretRejected("clients[1].secret has 5 characters", "", client("shop", "short"));
         assertSecretRejected("has 3 characters", "", client("shop", "one two"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"bank-", "shared-"})
-    void aSecretIsUnique(String prefix) {
+    void rejectsASecretThatIsAlreadyInUse(String prefix) {
         assertRefused(
                 "same secret as another client or as assent.security.secret",
                 "a unique secret",
@@ -76,7 +76,7 @@ class ClientSettingsTest {
     }
 
     @Test
-    void thereAreOneOrTwoSecretsInOnePlace() {
+    void requiresOneOrTwoSecretsFromExactlyOneReadableSource() {
         String three = "a-" + SECRET + " b-" + SECRET + " c-" + SECRET;
         assertSecretRejected("clients[1].secret has 3 secrets", "or two", client("shop", three));
         assertRefused("clients[1] has no secret", "clients[1].secret-file", client("shop", null));
@@ -93,7 +93,7 @@ class ClientSettingsTest {
     }
 
     @Test
-    void rolesAndParticipantsBelongTogether() {
+    void rejectsMissingOrInconsistentRolesAndParticipantIds() {
         assertRefused("clients[1].roles is missing", "INITIATOR", client(List.of()));
         assertRefused("PARTICIPANT but no participants", "assent.participant.id", client(List.of(Role.PARTICIPANT)));
         assertRefused("the role PARTICIPANT is missing", "Add the role", client(List.of(Role.INITIATOR), "bank-a"));
@@ -102,7 +102,7 @@ class ClientSettingsTest {
     }
 
     @Test
-    void coordinatorsOfAClusterNeedOneForThemselves() {
+    void aClusterWithAuthenticationRequiresAClientWithTheNodeRole() {
         var settings = TestSecurity.properties(null, null, List.of(GOOD), null);
 
         assertThatThrownBy(() ->
@@ -113,7 +113,7 @@ class ClientSettingsTest {
     }
 
     @Test
-    void theSecretForParticipantsIsLongToo() {
+    void rejectsAShortParticipantSecret() {
         var settings = TestSecurity.properties(null, null, List.of(), "hunter2");
 
         assertThatThrownBy(() -> Credentials.of(settings, TestSecurity.callers(settings)))

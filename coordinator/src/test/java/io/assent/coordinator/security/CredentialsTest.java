@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** Which credentials a node sends to which endpoint. */
+/** Tests which credentials a node sends to which participant endpoint. */
 @ExtendWith(OutputCaptureExtension.class)
 class CredentialsTest {
 
@@ -42,19 +42,19 @@ class CredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"INITIATOR", "PARTICIPANT", "NODE"})
-    void sharedSecretIsWithheldIfALimitedClientCanNameEndpoints(String role, CapturedOutput output) {
+    void sharedSecretIsNotSentIfALessPrivilegedClientCanRegisterEndpoints(String role, CapturedOutput output) {
         assertThat(secretSentTo(SHOP, withClient(role, "secret=" + SHARED))).isNull();
         assertThat(output).contains("No secret is sent to participants", "assent.security.participant-secret-hosts");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"OPERATOR", "VIEWER"})
-    void sharedSecretIsStillSentIfOnlyItsHoldersCanNameEndpoints(String role) {
+    void sharedSecretIsSentIfOnlyItsHoldersCanRegisterEndpoints(String role) {
         assertThat(secretSentTo(BANK, withClient(role, "secret=" + SHARED))).isEqualTo("Bearer " + SHARED);
     }
 
     @Test
-    void tokensCountAsLimitedClientsUnlessTheirRolesCannotNameEndpoints() {
+    void sharedSecretIsNotSentIfAJwtRoleCanRegisterEndpoints() {
         String secret = "secret=" + SHARED;
         String issuer = "jwt.issuer-uri=http://127.0.0.1:1";
         String audience = "jwt.audience=assent";
@@ -67,7 +67,7 @@ class CredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {SHARED, CLIENT})
-    void participantSecretThatAlsoOpensTheCoordinatorIsWithheld(String value) {
+    void participantSecretIsNotSentIfItAlsoAuthenticatesAtTheCoordinator(String value) {
         assertThat(secretSentTo(SHOP, withClient("INITIATOR", "secret=" + SHARED, "participant-secret=" + value)))
                 .isNull();
     }
@@ -101,7 +101,7 @@ class CredentialsTest {
     }
 
     @Test
-    void similarIdsKeepTheirOwnPinsAndAThirdMustSatisfyBoth() {
+    void similarParticipantIdsKeepTheirOwnHostsAndAnAmbiguousIdMustMatchBoth() {
         ParticipantHosts hosts = new ParticipantHosts(Map.of("bank-a", List.of("bank"), "bank_a", List.of("shop")));
 
         assertThat(hosts.permits("bank-a", BANK)).isTrue();
@@ -113,7 +113,7 @@ class CredentialsTest {
     }
 
     @Test
-    void malformedPinNamesItsProperty() {
+    void rejectsAMalformedParticipantHostAndNamesTheProperty() {
         assertThatThrownBy(() -> TestSecurity.credentials("participant-hosts.bank-a=http://bank"))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("assent.security.participant-hosts.bank-a");

@@ -30,7 +30,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.web.server.ResponseStatusException;
 
-/** Token validation while the identity provider is slow, down or flooded. */
+/** Tests token validation while the identity provider is down or misconfigured, or unknown key IDs arrive. */
 @ExtendWith(OutputCaptureExtension.class)
 class IssuerOutageTest {
 
@@ -98,7 +98,7 @@ class IssuerOutageTest {
     }
 
     @Test
-    void keysAreDroppedOnceTheToleranceHasPassed() throws JOSEException {
+    void validationFailsWith503OnceTheOutageToleranceHasPassed() throws JOSEException {
         Callers callers = callers("1s", "0s");
         String token = token("k1");
         assertThat(callers.identify(token)).isNotNull();

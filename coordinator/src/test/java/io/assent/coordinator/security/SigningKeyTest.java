@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** What participants are shown so that they know a coordinator. */
+/** Tests the signatures by which participants authenticate a coordinator. */
 class SigningKeyTest {
 
     private static final String ENDPOINT = "https://bank-a/assent/v1/branches";
@@ -22,7 +22,7 @@ class SigningKeyTest {
     private final SigningKey key = new SigningKey(() -> Instant.ofEpochSecond(now.get()));
 
     @Test
-    void aSignatureIsRenewedLongBeforeItIsOver() {
+    void aCachedSignatureIsRenewedWellBeforeItExpires() {
         CoordinatorSignature first = key.signatureFor("bank-a", ENDPOINT);
         now.addAndGet(1_000);
         assertThat(key.signatureFor("bank-a", ENDPOINT)).isSameAs(first);
@@ -37,7 +37,7 @@ class SigningKeyTest {
     }
 
     @Test
-    void whoeverHasThePublicKeyCanCheckTheHeaderOfARequest() throws Exception {
+    void signatureHeadersAreValidOnlyForTheirParticipantAndEndpoint() throws Exception {
         Credentials credentials = Credentials.none();
         Map<String, String> headers = credentials.forParticipants(ENDPOINT, List.of("bank-a", "bank-b", "bank-a"));
 

@@ -54,7 +54,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mockito.Mockito;
 
-/** Tests the buffer and the database together, as a coordinator uses them. */
+/**
+ * Tests the storage of outcomes and idempotency keys, with the write buffer in front of the database as in a
+ * coordinator.
+ */
 @Tag("U1")
 @Tag("D2")
 class StoredFactsTest {
@@ -150,7 +153,7 @@ class StoredFactsTest {
 
     @Test
     @Tag("E8")
-    void anImportedKeyExpiresWithItsHomeGroupAlsoOnDiskAndAfterARestart() throws IOException {
+    void anImportedKeySurvivesARestartAndExpiresOnlyWithItsOriginalGroup() throws IOException {
         int home = Births.GROUP + 1;
         TransactionId foreign =
                 TransactionId.issue(new TransactionId.Birth(home, 7, 1, 5), Protocol.TWO_PHASE, 0, Births.KEY);
@@ -244,7 +247,7 @@ class StoredFactsTest {
     }
 
     @Test
-    void aFactStaysInTheBufferUntilTheStoreHasIt() {
+    void outcomesAndKeysStayReadableWhileTheBufferIsFlushed() {
         RetainedFacts store = Mockito.spy(new InMemoryFacts());
         BufferedFacts buffered = new BufferedFacts(store);
         List<Object> seen = new ArrayList<>();
@@ -267,7 +270,7 @@ class StoredFactsTest {
     }
 
     @Test
-    void aReaderNeverMissesAnOutcomeOnItsWayToDisk() throws Exception {
+    void aConcurrentReaderNeverMissesAnOutcomeDuringAFlush() throws Exception {
         AtomicLong stored = new AtomicLong();
         facts.putOutcome(new Horizon(1, 0), COMMITTED);
         try (ExecutorService reader = Executors.newSingleThreadExecutor()) {
@@ -309,7 +312,7 @@ class StoredFactsTest {
     }
 
     @Test
-    void theNumberOfRowsIsLevelUnderASteadyLoad() {
+    void theNumberOfRowsStaysBoundedUnderASteadyLoad() {
         int retained = 2_000;
         for (int i = 1; i <= 10 * retained; i++) {
             facts.putKey("key-" + i, begin(i));
@@ -328,7 +331,7 @@ class StoredFactsTest {
     }
 
     @Test
-    void aDamagedBlockIsAnErrorAndNeverAnAbsentFact() throws IOException {
+    void readingADamagedBlockThrowsInsteadOfReportingNoOutcome() throws IOException {
         int count = 20_000;
         for (int i = 1; i <= count; i++) {
             facts.putOutcome(new Horizon(1, i), COMMITTED);

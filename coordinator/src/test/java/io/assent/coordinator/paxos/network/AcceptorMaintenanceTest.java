@@ -40,11 +40,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An acceptor lets go of what the log has learned and forgotten (Q6), and of nothing else. */
+/** Tests that an acceptor discards a transaction only after the log has its outcome or the floor has passed it (Q6). */
 @Tag("Q6")
 class AcceptorMaintenanceTest {
 
-    private static final Registered J = new Registered(List.of(new Address("a", "http://a")));
+    private static final Registered MEMBERS = new Registered(List.of(new Address("a", "http://a")));
 
     @TempDir
     private Path data;
@@ -55,7 +55,7 @@ class AcceptorMaintenanceTest {
     private final AcceptorMetrics metrics = new AcceptorMetrics(meters);
     private NodeClient client;
     private OwnAcceptors acceptors;
-    private AcceptorMaintenance upkeep;
+    private AcceptorMaintenance maintenance;
 
     @BeforeEach
     void open() {
@@ -82,10 +82,10 @@ class AcceptorMaintenanceTest {
                     throw new AssertionError(reason, cause);
                 },
                 metrics);
-        upkeep = new AcceptorMaintenance(acceptors, metrics);
-        log.isCaughtUp();
+        maintenance = new AcceptorMaintenance(acceptors, metrics);
+        log.markCaughtUp();
         acceptors.start();
-        upkeep.checkAcceptors();
+        maintenance.checkAcceptors();
     }
 
     @AfterEach
@@ -94,7 +94,7 @@ class AcceptorMaintenanceTest {
         client.destroy();
     }
 
-    private static TransactionId born(long sequence) {
+    private static TransactionId transactionId(long sequence) {
         return Births.born(ScriptedLog.TERM, sequence, Protocol.PAXOS_COMMIT);
     }
 
@@ -104,7 +104,7 @@ class AcceptorMaintenanceTest {
         return own;
     }
 
-    private AcceptorReply ask(AcceptorRequest request) {
+    private AcceptorReply send(AcceptorRequest request) {
         try {
             return own().submit(request).get(30, TimeUnit.SECONDS);
         } catch (Exception e) {
@@ -113,23 +113,23 @@ class AcceptorMaintenanceTest {
     }
 
     private void vote(long sequence) {
-        ask(new AcceptorRequest.VoteBundle(born(sequence), J, List.of("a")));
+        send(new AcceptorRequest.VoteBundle(transactionId(sequence), MEMBERS, List.of("a")));
     }
 
     private List<TransactionId> unlearned() {
-        return ((AcceptorReply.Unlearned) ask(new AcceptorRequest.ListUnlearned(null, 10_000))).held();
+        return ((AcceptorReply.Unlearned) send(new AcceptorRequest.ListUnlearned(null, 10_000))).held();
     }
 
-    private void logHasAcceptors() {
+    private void logAcceptorList() {
         AcceptorId self = own().self();
         log.apply(new LogRecord.Acceptors(new AcceptorList(List.of(new AcceptorList.Entry(self, "http://n1")))));
     }
 
-    private void logLearns(long sequence) {
-        log.apply(new LogRecord.Learned(born(sequence), List.of(), Outcome.ABORTED, 1));
+    private void logOutcome(long sequence) {
+        log.apply(new LogRecord.Learned(transactionId(sequence), List.of(), Outcome.ABORTED, 1));
     }
 
-    private void logForgets(long sequence) {
+    private void logExpiry(long sequence) {
         Horizon horizon = new Horizon(ScriptedLog.TERM, sequence);
         log.apply(new LogRecord.Forgotten(horizon, new BirthMark(1, horizon)));
     }
@@ -138,131 +138,131 @@ class AcceptorMaintenanceTest {
         return meters.get("assent.acceptor.transactions").gauge().value();
     }
 
-    /** A round that went on to what is born while it lasts would never end under load, and nothing be forgotten. */
+    /** A run that also covered newly begun transactions would never end under load, and would discard nothing. */
     @Test
-    void aRoundEndsWhileVotesKeepComing() {
-        logHasAcceptors();
-        AtomicLong born = new AtomicLong();
-        AtomicBoolean over = new AtomicBoolean();
+    void aMaintenanceRunEndsEvenWhileNewVotesKeepArriving() {
+        logAcceptorList();
+        AtomicLong nextSequence = new AtomicLong();
+        AtomicBoolean stopped = new AtomicBoolean();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < 16; i++) {
                 threads.execute(() -> {
-                    while (!over.get()) {
-                        vote(born.getAndIncrement());
+                    while (!stopped.get()) {
+                        vote(nextSequence.getAndIncrement());
                     }
                 });
             }
             try {
-                await().atMost(Duration.ofSeconds(60)).until(() -> born.get() > 100);
-                Future<?> round = threads.submit(upkeep::syncWithLog);
+                await().atMost(Duration.ofSeconds(60)).until(() -> nextSequence.get() > 100);
+                Future<?> round = threads.submit(maintenance::syncWithLog);
                 await().atMost(Duration.ofSeconds(60)).until(round::isDone);
             } finally {
-                over.set(true);
+                stopped.set(true);
             }
         }
     }
 
     @Test
-    void whatTheLogHasLearnedIsToldAndWhatItDoesNotKnowIsNot() {
-        logHasAcceptors();
+    void marksOnlyTransactionsWithALoggedOutcomeAsLearned() {
+        logAcceptorList();
         for (int i = 0; i < 1_100; i++) {
             vote(i);
             if (i % 100 != 0) {
-                logLearns(i);
+                logOutcome(i);
             }
         }
 
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
 
         assertThat(unlearned())
                 .containsExactly(
-                        born(0),
-                        born(100),
-                        born(200),
-                        born(300),
-                        born(400),
-                        born(500),
-                        born(600),
-                        born(700),
-                        born(800),
-                        born(900),
-                        born(1_000));
+                        transactionId(0),
+                        transactionId(100),
+                        transactionId(200),
+                        transactionId(300),
+                        transactionId(400),
+                        transactionId(500),
+                        transactionId(600),
+                        transactionId(700),
+                        transactionId(800),
+                        transactionId(900),
+                        transactionId(1_000));
     }
 
     @Test
-    void whatTheLogHasLearnedAndForgottenIsLetGoAndNeverAcceptedAgain_Q6() {
-        logHasAcceptors();
+    void discardsALearnedTransactionAndRejectsItsVotesEvenAfterExpiry_Q6() {
+        logAcceptorList();
         vote(1);
         vote(2);
-        logLearns(1);
+        logOutcome(1);
         assertThat(held()).isEqualTo(2);
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
         assertThat(held()).isEqualTo(1);
-        assertThat(ask(new AcceptorRequest.VoteBundle(born(1), J, List.of("a"))))
-                .isEqualTo(new AcceptorReply.Rejected(born(1), AcceptorReply.Reason.LEARNED));
-        logForgets(1);
+        assertThat(send(new AcceptorRequest.VoteBundle(transactionId(1), MEMBERS, List.of("a"))))
+                .isEqualTo(new AcceptorReply.Rejected(transactionId(1), AcceptorReply.Reason.LEARNED));
+        logExpiry(1);
 
-        upkeep.syncWithLog();
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
+        maintenance.syncWithLog();
 
         assertThat(held()).isEqualTo(1);
-        assertThat(ask(new AcceptorRequest.VoteBundle(born(1), J, List.of("a"))))
-                .isEqualTo(new AcceptorReply.Rejected(born(1), AcceptorReply.Reason.FORGOTTEN));
+        assertThat(send(new AcceptorRequest.VoteBundle(transactionId(1), MEMBERS, List.of("a"))))
+                .isEqualTo(new AcceptorReply.Rejected(transactionId(1), AcceptorReply.Reason.FORGOTTEN));
     }
 
     @Test
     @Tag("Q9")
-    void everythingUpToTheFloorIsDroppedWhetherOrNotItWasLearned() {
-        logHasAcceptors();
+    void discardsAllTransactionsUpToTheRetentionFloorEvenWithoutAnOutcome() {
+        logAcceptorList();
         vote(1);
         vote(2);
         vote(3);
-        logLearns(1);
-        log.apply(new LogRecord.Settled(Horizon.of(born(2))));
+        logOutcome(1);
+        log.apply(new LogRecord.Settled(Horizon.of(transactionId(2))));
 
-        upkeep.syncWithLog();
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
+        maintenance.syncWithLog();
 
-        assertThat(unlearned()).containsExactly(born(3));
-        for (TransactionId id : List.of(born(0), born(1), born(2))) {
-            assertThat(ask(new AcceptorRequest.VoteBundle(id, J, List.of("a"))))
+        assertThat(unlearned()).containsExactly(transactionId(3));
+        for (TransactionId id : List.of(transactionId(0), transactionId(1), transactionId(2))) {
+            assertThat(send(new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("a"))))
                     .isEqualTo(new AcceptorReply.Rejected(id, AcceptorReply.Reason.FORGOTTEN));
         }
     }
 
     @Test
-    void theLagGrowsOnlyWhileTheFloorStandsBelowTheAcceptorsRecords() {
-        logHasAcceptors();
+    void theLagMetricGrowsOnlyWhileTheRetentionFloorIsStuckBelowStoredVotes() {
+        logAcceptorList();
         vote(1);
         vote(2);
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
         assertThat(lagAfterAMinute()).as("version 0 has no floor").isZero();
 
         log.apply(new LogRecord.Version(ClusterVersion.RETENTION));
         assertThat(lagAfterAMinute()).isEqualTo(60);
         assertThat(lagAfterAMinute()).isEqualTo(120);
 
-        log.apply(new LogRecord.Settled(Horizon.of(born(1))));
+        log.apply(new LogRecord.Settled(Horizon.of(transactionId(1))));
         assertThat(lagAfterAMinute()).as("advanced").isZero();
         assertThat(lagAfterAMinute()).isEqualTo(60);
 
-        log.apply(new LogRecord.Settled(Horizon.of(born(2))));
-        upkeep.syncWithLog();
+        log.apply(new LogRecord.Settled(Horizon.of(transactionId(2))));
+        maintenance.syncWithLog();
         assertThat(lagAfterAMinute()).as("idle").isZero();
     }
 
     private double lagAfterAMinute() {
         clock.add(Duration.ofMinutes(1));
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
         return meters.get("assent.acceptor.floor.lag").timeGauge().value(TimeUnit.SECONDS);
     }
 
     @Test
-    void aGroupThatNeverHadAcceptorsCostsNoWrite() {
-        logForgets(1);
+    void sendsNoForgetRequestIfTheGroupNeverHadAcceptors() {
+        logExpiry(1);
 
-        upkeep.syncWithLog();
-        upkeep.syncWithLog();
+        maintenance.syncWithLog();
+        maintenance.syncWithLog();
 
         assertThat(meters.find("assent.acceptor.requests")
                         .tags("kind", "forget")

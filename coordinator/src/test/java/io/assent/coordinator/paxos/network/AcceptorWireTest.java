@@ -37,14 +37,14 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What one node writes to another one and reads from it, byte for byte: during an upgrade, nodes of two versions talk. How
- * a node is written to and answers, {@code AcceptorApiTest} shows.
+ * Tests the exact JSON that a node sends to a remote acceptor and reads from it, because nodes of two versions
+ * communicate during an upgrade. {@code AcceptorApiTest} covers the server side.
  */
 class AcceptorWireTest {
 
     private static final TransactionId ID = Births.born(5, 1, Protocol.PAXOS_COMMIT);
     private static final TransactionId OTHER = Births.born(5, 2, Protocol.PAXOS_COMMIT);
-    private static final Registered J =
+    private static final Registered MEMBERS =
             new Registered(List.of(new Address("a", "http://a"), new Address("b", "http://b")));
     private static final String PARTICIPANTS =
             "'participants':[{'participant':'a','endpoint':'http://a'},{'participant':'b','endpoint':'http://b'}]";
@@ -53,7 +53,7 @@ class AcceptorWireTest {
     private NodeClient client;
     private volatile String path = "";
     private volatile String body = "";
-    private volatile String answer = "";
+    private volatile String response = "";
 
     @BeforeEach
     void start() throws IOException {
@@ -61,7 +61,7 @@ class AcceptorWireTest {
         node.createContext("/", exchange -> {
             path = exchange.getRequestURI().getPath();
             body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-            byte[] bytes = json(answer).getBytes(StandardCharsets.UTF_8);
+            byte[] bytes = json(response).getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(200, bytes.length);
             exchange.getResponseBody().write(bytes);
             exchange.close();
@@ -90,13 +90,13 @@ class AcceptorWireTest {
         return "http://127.0.0.1:" + node.getAddress().getPort();
     }
 
-    private AcceptorReply ask(AcceptorRequest request, String reply) throws Exception {
-        answer = "{'replies':[" + reply + "]}";
+    private AcceptorReply send(AcceptorRequest request, String reply) throws Exception {
+        response = "{'replies':[" + reply + "]}";
         AcceptorList.Entry to = new AcceptorList.Entry(new AcceptorId("n2", 0xab), url());
         return new AcceptorConnection(3, to, client).submit(request).get(30, TimeUnit.SECONDS);
     }
 
-    private void assertAsked(String kind, String request) {
+    private void assertRequestSent(String kind, String request) {
         assertThat(path).isEqualTo("/v1/acceptor/" + kind);
         assertThat(body)
                 .isEqualTo(json(
@@ -104,38 +104,38 @@ class AcceptorWireTest {
     }
 
     @Test
-    void relays() throws Exception {
-        AcceptorRequest request = new AcceptorRequest.VoteBundle(ID, J, List.of("a", "b"));
+    void encodesRelayedVotesAndDecodesTheirAcceptance() throws Exception {
+        AcceptorRequest request = new AcceptorRequest.VoteBundle(ID, MEMBERS, List.of("a", "b"));
 
-        assertThat(ask(request, "{'type':'VOTES_ACCEPTED'}"))
-                .isEqualTo(new AcceptorReply.VotesAccepted(ID, J, List.of("a", "b")));
+        assertThat(send(request, "{'type':'VOTES_ACCEPTED'}"))
+                .isEqualTo(new AcceptorReply.VotesAccepted(ID, MEMBERS, List.of("a", "b")));
 
-        assertAsked("relays", "{'transaction':'" + ID + "'," + PARTICIPANTS + ",'prepared':['a','b']}");
+        assertRequestSent("relays", "{'transaction':'" + ID + "'," + PARTICIPANTS + ",'prepared':['a','b']}");
     }
 
     @Test
-    void promises() throws Exception {
+    void encodesPhase1aRequestsAndDecodesPromises() throws Exception {
         AcceptorRequest request = new AcceptorRequest.Phase1a(ID, new Ballot(7));
 
-        assertThat(ask(request, "{'type':'PROMISED','branches':{}}"))
+        assertThat(send(request, "{'type':'PROMISED','branches':{}}"))
                 .isEqualTo(new AcceptorReply.Phase1b(ID, new Ballot(7), null, new TreeMap<>()));
-        assertAsked("promises", "{'transaction':'" + ID + "','ballot':7}");
+        assertRequestSent("promises", "{'transaction':'" + ID + "','ballot':7}");
 
-        assertThat(ask(request, "{'type':'PROMISED','registrar':{'ballot':4},'branches':{}}"))
+        assertThat(send(request, "{'type':'PROMISED','registrar':{'ballot':4},'branches':{}}"))
                 .isEqualTo(new AcceptorReply.Phase1b(
                         ID,
                         new Ballot(7),
                         new Acceptance<>(new Ballot(4), new RegistrarValue.Aborted()),
                         new TreeMap<>()));
         assertThat(
-                        ask(
+                        send(
                                 request,
                                 "{'type':'PROMISED','registrar':{'ballot':0," + PARTICIPANTS
                                         + "},'branches':{'a':{'ballot':0,'value':'PREPARED'},'b':{'ballot':5,'value':'ABORTED'}}}"))
                 .isEqualTo(new AcceptorReply.Phase1b(
                         ID,
                         new Ballot(7),
-                        new Acceptance<>(new Ballot(0), J),
+                        new Acceptance<>(new Ballot(0), MEMBERS),
                         new TreeMap<>(Map.of(
                                 "a",
                                 new Acceptance<>(new Ballot(0), BranchValue.PREPARED),
@@ -144,65 +144,65 @@ class AcceptorWireTest {
     }
 
     @Test
-    void acceptances() throws Exception {
-        Proposal proposal = new Proposal(J, new TreeMap<>(Map.of("a", BranchValue.PREPARED, "b", BranchValue.ABORTED)));
+    void encodesPhase2aRequestsAndDecodesAcceptances() throws Exception {
+        Proposal proposal = new Proposal(MEMBERS, new TreeMap<>(Map.of("a", BranchValue.PREPARED, "b", BranchValue.ABORTED)));
 
-        assertThat(ask(new AcceptorRequest.Phase2a(ID, new Ballot(7), proposal), "{'type':'ACCEPTED'}"))
+        assertThat(send(new AcceptorRequest.Phase2a(ID, new Ballot(7), proposal), "{'type':'ACCEPTED'}"))
                 .isEqualTo(new AcceptorReply.Phase2b(ID, new Ballot(7)));
-        assertAsked(
+        assertRequestSent(
                 "acceptances",
                 "{'transaction':'" + ID + "','ballot':7," + PARTICIPANTS
                         + ",'branches':{'a':'PREPARED','b':'ABORTED'}}");
 
-        assertThat(ask(new AcceptorRequest.Phase2a(ID, new Ballot(7), Proposal.ABORT), "{'type':'ACCEPTED'}"))
+        assertThat(send(new AcceptorRequest.Phase2a(ID, new Ballot(7), Proposal.ABORT), "{'type':'ACCEPTED'}"))
                 .isEqualTo(new AcceptorReply.Phase2b(ID, new Ballot(7)));
-        assertAsked("acceptances", "{'transaction':'" + ID + "','ballot':7,'branches':{}}");
+        assertRequestSent("acceptances", "{'transaction':'" + ID + "','ballot':7,'branches':{}}");
     }
 
     @Test
-    void refusals() throws Exception {
+    void decodesRefusedRejectedAndMisaddressedReplies() throws Exception {
         AcceptorRequest request = new AcceptorRequest.Phase1a(ID, new Ballot(7));
 
-        assertThat(ask(request, "{'type':'REFUSED','promised':9}"))
+        assertThat(send(request, "{'type':'REFUSED','promised':9}"))
                 .isEqualTo(new AcceptorReply.Refused(ID, new Ballot(9)));
         for (AcceptorReply.Reason reason : AcceptorReply.Reason.values()) {
-            assertThat(ask(request, "{'type':'REJECTED','reason':'" + reason + "'}"))
+            assertThat(send(request, "{'type':'REJECTED','reason':'" + reason + "'}"))
                     .isEqualTo(new AcceptorReply.Rejected(ID, reason));
         }
-        assertThat(ask(request, "{'type':'MISADDRESSED','acceptor':'n2','incarnation':'00000000000000cd'}"))
+        assertThat(send(request, "{'type':'MISADDRESSED','acceptor':'n2','incarnation':'00000000000000cd'}"))
                 .isEqualTo(new AcceptorReply.Misaddressed(new AcceptorId("n2", 0xcd)));
     }
 
     @Test
-    void seals() throws Exception {
+    void encodesASealRequestAndDecodesItsSuccessOrRefusal() throws Exception {
         AcceptorRequest.Seal seal =
                 new AcceptorRequest.Seal(Births.INCARNATION, 4, new Horizon(5, 17), 6, new Ballot(7));
 
-        assertThat(ask(seal, "{'type':'SEALED','held':['" + ID + "']}"))
+        assertThat(send(seal, "{'type':'SEALED','held':['" + ID + "']}"))
                 .isEqualTo(new AcceptorReply.Sealed(seal, List.of(ID)));
-        assertAsked(
+        assertRequestSent(
                 "seals",
                 "{'ballot':7,'incarnation':'9a11c0de00000001','fromTerm':4,'term':5,'sequence':17,'leaderTerm':6}");
-        assertThat(ask(seal, "{'type':'SEAL_REFUSED','promised':9}"))
+        assertThat(send(seal, "{'type':'SEAL_REFUSED','promised':9}"))
                 .isEqualTo(new AcceptorReply.SealRefused(seal, new Ballot(9)));
     }
 
     @Test
-    void pagesOfWhatIsNotLearned() throws Exception {
-        assertThat(ask(new AcceptorRequest.ListUnlearned(null, 10), "{'type':'UNLEARNED','held':['" + ID + "']}"))
+    void encodesAndDecodesPagedQueriesForUnlearnedTransactions() throws Exception {
+        assertThat(send(new AcceptorRequest.ListUnlearned(null, 10), "{'type':'UNLEARNED','held':['" + ID + "']}"))
                 .isEqualTo(new AcceptorReply.Unlearned(List.of(ID)));
-        assertAsked("unlearned", "{'limit':10}");
+        assertRequestSent("unlearned", "{'limit':10}");
 
-        assertThat(ask(new AcceptorRequest.ListUnlearned(ID, 10), "{'type':'UNLEARNED','held':['" + OTHER + "']}"))
+        assertThat(send(new AcceptorRequest.ListUnlearned(ID, 10), "{'type':'UNLEARNED','held':['" + OTHER + "']}"))
                 .isEqualTo(new AcceptorReply.Unlearned(List.of(OTHER)));
-        assertAsked("unlearned", "{'after':'" + ID + "','limit':10}");
+        assertRequestSent("unlearned", "{'after':'" + ID + "','limit':10}");
     }
 
     @Test
-    void whatTheNextVersionAddsIsPassedOverAndWhatIsNoAnswerIsNone() throws Exception {
+    void ignoresUnknownReplyFieldsButFailsOnAnInvalidReply() throws Exception {
         AcceptorRequest request = new AcceptorRequest.Phase2a(ID, new Ballot(7), Proposal.ABORT);
 
-        assertThat(ask(request, "{'type':'ACCEPTED','since':1}"))
+        assertThat(send(request, "{'type':'ACCEPTED','since':1}"))
                 .isEqualTo(new AcceptorReply.Phase2b(ID, new Ballot(7)));
         for (String reply : List.of(
                 "",
@@ -213,17 +213,17 @@ class AcceptorWireTest {
                 "{'type':'UNLEARNED','held':[]}",
                 "{'type':'VOTES_ACCEPTED'}",
                 "{'type':'NEW'}")) {
-            assertThatThrownBy(() -> ask(request, reply)).as(reply).hasRootCauseInstanceOf(Exception.class);
+            assertThatThrownBy(() -> send(request, reply)).as(reply).hasRootCauseInstanceOf(Exception.class);
         }
     }
 
-    /** Half of what a newer node means must not become a promise or a vote. */
+    /** A partly understood request from a newer node must not result in a promise or a vote. */
     @Test
-    void aQuestionWithAFieldThatThisVersionDoesNotKnowIsRefused() {
+    void rejectsARequestWithAnUnknownField() {
         String known = json("{'transaction':'" + ID + "'," + PARTICIPANTS + ",'prepared':['a']}");
 
         assertThat(AcceptorJson.readRequest(AcceptorJson.RELAYS, AcceptorJson.LENIENT.readTree(known)))
-                .isEqualTo(new AcceptorRequest.VoteBundle(ID, J, List.of("a")));
+                .isEqualTo(new AcceptorRequest.VoteBundle(ID, MEMBERS, List.of("a")));
         for (String place : List.of("'transaction'", "'participant'")) {
             JsonNode newer = AcceptorJson.LENIENT.readTree(known.replaceFirst(json(place), json("'new':1," + place)));
             assertThatThrownBy(() -> AcceptorJson.readRequest(AcceptorJson.RELAYS, newer))
@@ -232,19 +232,19 @@ class AcceptorWireTest {
     }
 
     @Test
-    void client() {
-        answer = "{'node':'n2','groups':[{'group':3,'replica':'n2~1','incarnation':'00000000000000ab',"
+    void decodesTheAcceptorIdsInANodesIdentityResponse() {
+        response = "{'node':'n2','groups':[{'group':3,'replica':'n2~1','incarnation':'00000000000000ab',"
                 + "'holders':['n1','n2'],'known':[{'replica':'n1','incarnation':'00000000000000cd'}]},"
                 + "{'group':4,'replica':null,'incarnation':'00000000000000ef','holders':null,'known':null}]}";
 
-        IdentityForm told = client.identity(url()).join().orElseThrow();
+        IdentityForm identity = client.identity(url()).join().orElseThrow();
 
         assertThat(path).isEqualTo("/v1/acceptor");
-        assertThat(told.acceptorOf(3)).contains(new AcceptorId("n2~1", 0xab));
-        assertThat(told.acceptorOf(4)).contains(new AcceptorId("n2", 0xef));
-        assertThat(told.acceptorOf(5)).isEmpty();
-        assertThat(told.known(3, "n1")).contains(new AcceptorId("n1", 0xcd));
-        assertThat(told.known(3, "n2")).isEmpty();
+        assertThat(identity.acceptorOf(3)).contains(new AcceptorId("n2~1", 0xab));
+        assertThat(identity.acceptorOf(4)).contains(new AcceptorId("n2", 0xef));
+        assertThat(identity.acceptorOf(5)).isEmpty();
+        assertThat(identity.known(3, "n1")).contains(new AcceptorId("n1", 0xcd));
+        assertThat(identity.known(3, "n2")).isEmpty();
         assertThat(client.holders(url()).join()).isEqualTo(Map.of(3, List.of("n1", "n2")));
     }
 }

@@ -9,59 +9,59 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Few requests at once, and what waits meanwhile goes together. */
+/** Tests that the queue limits the requests in flight and sends the waiting items in batches. */
 class BatchQueueTest {
 
     private final List<List<Integer>> sent = new ArrayList<>();
-    private final List<CompletableFuture<Void>> underWay = new ArrayList<>();
-    private final Set<Integer> unwanted = new HashSet<>();
+    private final List<CompletableFuture<Void>> inFlight = new ArrayList<>();
+    private final Set<Integer> abandoned = new HashSet<>();
     private final BatchQueue<String, Integer> queue = new BatchQueue<>(
             (kind, items) -> {
                 sent.add(items);
                 CompletableFuture<Void> request = new CompletableFuture<>();
-                underWay.add(request);
+                inFlight.add(request);
                 return request;
             },
-            unwanted::contains);
+            abandoned::contains);
 
-    private void fill() {
+    private void reachInFlightLimit() {
         for (int i = 0; i < 4; i++) {
             assertThat(queue.offer("a", -i, 1)).isTrue();
         }
         sent.clear();
     }
 
-    private void answerOne() {
-        underWay.removeFirst().complete(null);
+    private void completeOldestRequest() {
+        inFlight.removeFirst().complete(null);
     }
 
     @Test
-    void atMostFourRequestsAreUnderWay() {
-        fill();
+    void atMostFourRequestsAreInFlight() {
+        reachInFlightLimit();
 
         queue.offer("a", 1, 1);
 
         assertThat(sent).isEmpty();
-        answerOne();
+        completeOldestRequest();
         assertThat(sent).containsExactly(List.of(1));
     }
 
     @Test
-    void whatWaitsLeavesByKindTheOldestFirst() {
-        fill();
+    void batchesQueuedItemsByKindAndSendsTheOldestFirst() {
+        reachInFlightLimit();
         queue.offer("a", 1, 1);
         queue.offer("b", 2, 1);
         queue.offer("a", 3, 1);
 
-        answerOne();
-        answerOne();
+        completeOldestRequest();
+        completeOldestRequest();
 
         assertThat(sent).containsExactly(List.of(1, 3), List.of(2));
     }
 
     @Test
     void aBatchHasAtMost256ItemsAnd480Kilobytes() {
-        fill();
+        reachInFlightLimit();
         for (int i = 0; i < 300; i++) {
             queue.offer("a", i, 1);
         }
@@ -70,43 +70,43 @@ class BatchQueueTest {
         queue.offer("b", 1_002, 600 * 1024);
 
         for (int i = 0; i < 5; i++) {
-            answerOne();
+            completeOldestRequest();
         }
 
         assertThat(sent).extracting(List::size).containsExactly(256, 44, 1, 1, 1);
     }
 
     @Test
-    void whatNobodyWaitsForAnyMoreIsNotSent() {
-        fill();
+    void doesNotSendAnAbandonedItem() {
+        reachInFlightLimit();
         queue.offer("a", 1, 1);
         queue.offer("a", 2, 1);
-        unwanted.add(1);
+        abandoned.add(1);
 
-        answerOne();
+        completeOldestRequest();
 
         assertThat(sent).containsExactly(List.of(2));
     }
 
     @Test
-    void aRequestThatFailedMakesRoomToo() {
-        fill();
+    void sendsTheNextBatchAfterARequestFails() {
+        reachInFlightLimit();
         queue.offer("a", 1, 1);
 
-        underWay.removeFirst().completeExceptionally(new IllegalStateException("lost"));
+        inFlight.removeFirst().completeExceptionally(new IllegalStateException("lost"));
 
         assertThat(sent).containsExactly(List.of(1));
     }
 
     @Test
-    void tooMuchIsRefusedUnlessSomeOfItIsNotWantedAnyMore() {
-        fill();
+    void aFullQueueRejectsAnItemUnlessAnAbandonedItemCanBeDropped() {
+        reachInFlightLimit();
         for (int i = 0; i < 4_096; i++) {
             assertThat(queue.offer("a", i, 1)).isTrue();
         }
 
         assertThat(queue.offer("a", 5_000, 1)).isFalse();
-        unwanted.add(17);
+        abandoned.add(17);
         assertThat(queue.offer("a", 5_000, 1)).isTrue();
     }
 }

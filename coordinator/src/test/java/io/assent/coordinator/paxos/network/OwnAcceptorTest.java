@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rule Q1: which storage a node serves, and when it must not. */
+/** Tests that a node serves only the acceptor storage whose ID is recorded in the group's log (Q1). */
 @Tag("Q1")
 class OwnAcceptorTest {
 
@@ -37,14 +37,14 @@ class OwnAcceptorTest {
 
     private final ScriptedLog log = new ScriptedLog();
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    private final List<String> ends = new ArrayList<>();
+    private final List<String> fatalErrors = new ArrayList<>();
     private OwnAcceptor acceptor;
 
-    private OwnAcceptor fresh() {
+    private OwnAcceptor newAcceptor() {
         return new OwnAcceptor(
                 log,
                 AcceptorStoreSettings.of(directory(), "n1", Births.GROUP),
-                (reason, cause) -> ends.add(reason),
+                (reason, cause) -> fatalErrors.add(reason),
                 new AcceptorMetrics(meters));
     }
 
@@ -53,8 +53,8 @@ class OwnAcceptorTest {
     }
 
     @BeforeEach
-    void placeIt() {
-        acceptor = fresh();
+    void createAcceptor() {
+        acceptor = newAcceptor();
     }
 
     @AfterEach
@@ -62,12 +62,12 @@ class OwnAcceptorTest {
         acceptor.close();
     }
 
-    private void logNames(AcceptorId id) {
+    private void recordInLog(AcceptorId id) {
         log.apply(new LogRecord.Acceptors(new AcceptorList(List.of(new AcceptorList.Entry(id, "http://n1")))));
     }
 
-    private AcceptorId founded() {
-        log.isCaughtUp();
+    private AcceptorId createStorage() {
+        log.markCaughtUp();
         acceptor.start();
         acceptor.openOrVerify();
         AcceptorId self = acceptor.self();
@@ -77,57 +77,57 @@ class OwnAcceptorTest {
 
     private void restart() {
         acceptor.close();
-        acceptor = fresh();
+        acceptor = newAcceptor();
     }
 
     @Test
-    void aStorageIsFoundedOnlyWhenTheLogIsReadToItsEnd() {
+    void createsTheStorageOnlyAfterTheLogHasCaughtUp() {
         acceptor.start();
         acceptor.openOrVerify();
         assertThat(acceptor.self()).isNull();
         assertThat(directory()).doesNotExist();
 
-        log.isCaughtUp();
+        log.markCaughtUp();
         acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNotNull();
     }
 
     @Test
-    void aWipedStorageThatTheLogNamesIsNotFoundedAnew() {
+    void stopsTheProcessIfTheStorageRecordedInTheLogIsMissing() {
         acceptor.start();
-        logNames(OTHER);
-        log.isCaughtUp();
+        recordInLog(OTHER);
+        log.markCaughtUp();
 
         acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNull();
-        assertThat(ends).singleElement().asString().contains(OTHER.toString()).contains("assent.cluster.join");
+        assertThat(fatalErrors).singleElement().asString().contains(OTHER.toString()).contains("assent.cluster.join");
     }
 
     @Test
-    void aWipedStorageThatAnotherNodeKnowsRefusesTheStart() {
+    void startupFailsIfAStorageKnownToAnotherNodeIsMissing() {
         assertThatThrownBy(() -> acceptor.failOnLostStorage(OTHER))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining(OTHER.toString());
     }
 
     @Test
-    void aStorageIsOpenedWithTheNodeAndStaysTheSame() {
-        AcceptorId self = founded();
-        logNames(self);
+    void keepsTheAcceptorIdAcrossARestart() {
+        AcceptorId self = createStorage();
+        recordInLog(self);
         restart();
 
         acceptor.start();
 
         assertThat(acceptor.self()).isEqualTo(self);
-        assertThat(ends).isEmpty();
+        assertThat(fatalErrors).isEmpty();
     }
 
     @Test
-    void anotherStorageThanTheLogNamesRefusesTheStart() {
-        founded();
-        logNames(OTHER);
+    void startupFailsIfTheLogRecordsADifferentAcceptorId() {
+        createStorage();
+        recordInLog(OTHER);
         restart();
 
         assertThatThrownBy(() -> acceptor.start())
@@ -136,20 +136,20 @@ class OwnAcceptorTest {
     }
 
     @Test
-    void theProcessEndsWhenTheLogComesToNameAnotherStorage() {
-        AcceptorId self = founded();
+    void stopsTheProcessIfTheLogLaterRecordsADifferentAcceptorId() {
+        AcceptorId self = createStorage();
         acceptor.openOrVerify();
-        assertThat(ends).isEmpty();
-        logNames(OTHER);
+        assertThat(fatalErrors).isEmpty();
+        recordInLog(OTHER);
 
         acceptor.openOrVerify();
 
-        assertThat(ends).singleElement().asString().contains(OTHER.toString()).contains(self.toString());
+        assertThat(fatalErrors).singleElement().asString().contains(OTHER.toString()).contains(self.toString());
     }
 
     @Test
-    void aGroupWithoutAcceptorsIsNotHarmedByAStorageThatCannotBeOpened() throws IOException {
-        founded();
+    void toleratesDamagedStorageIfTheGroupHasNoAcceptors() throws IOException {
+        createStorage();
         Files.writeString(directory().resolve("acceptor"), "nonsense");
         restart();
 
@@ -157,12 +157,12 @@ class OwnAcceptorTest {
         acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNull();
-        assertThat(ends).isEmpty();
+        assertThat(fatalErrors).isEmpty();
     }
 
     @Test
-    void aGroupWithAcceptorsNeedsItsStorage() throws IOException {
-        logNames(founded());
+    void startupFailsOnDamagedStorageIfTheGroupHasAcceptors() throws IOException {
+        recordInLog(createStorage());
         Files.writeString(directory().resolve("acceptor"), "nonsense");
         restart();
 
@@ -170,11 +170,11 @@ class OwnAcceptorTest {
     }
 
     @Test
-    void whatIsAskedBeforeItIsOpenOrAfterItIsClosedIsRefused() {
+    void rejectsRequestsBeforeOpeningAndAfterClosing() {
         AcceptorRequest request = new AcceptorRequest.Phase1a(Births.born(5, 1, Protocol.PAXOS_COMMIT), new Ballot(3));
 
         assertRefused(request);
-        founded();
+        createStorage();
         assertThat(acceptor.submit(request)).succeedsWithin(Duration.ofSeconds(30));
         acceptor.close();
         assertRefused(request);

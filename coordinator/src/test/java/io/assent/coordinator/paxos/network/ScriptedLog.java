@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The log of the imaginary group as a test wants it. */
+/** A log stub whose state a test sets by applying records directly. */
 final class ScriptedLog implements Log {
 
     static final long TERM = 5;
@@ -25,8 +25,8 @@ final class ScriptedLog implements Log {
                 1);
     }
 
-    /** It is read to its end. */
-    void isCaughtUp() {
+    /** Makes the log report that it has applied all committed entries. */
+    void markCaughtUp() {
         caughtUp = true;
     }
 
@@ -74,7 +74,7 @@ final class ScriptedLog implements Log {
 
     @Override
     public CompletionStage<?> handOver(Predicate<String> to) {
-        throw new UnsupportedOperationException("Nobody else is there to lead");
+        throw new UnsupportedOperationException("The leader does not change in these tests");
     }
 
     @Override

@@ -1,10 +1,10 @@
 package io.assent.coordinator.paxos.storage;
 
-import static io.assent.coordinator.paxos.storage.Stores.ask;
 import static io.assent.coordinator.paxos.storage.Stores.copy;
 import static io.assent.coordinator.paxos.storage.Stores.hasVote;
 import static io.assent.coordinator.paxos.storage.Stores.open;
 import static io.assent.coordinator.paxos.storage.Stores.segments;
+import static io.assent.coordinator.paxos.storage.Stores.send;
 import static io.assent.coordinator.paxos.storage.Stores.vote;
 import static io.assent.coordinator.paxos.storage.Stores.votes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,8 +33,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What is done to the files between two lives. The storage has forty frames that were answered for, then one of ten
- * votes that was written, and answered for or not: {@code before} has the watermark of the time before it.
+ * Tests how an acceptor opens files that were damaged while it was stopped. The storage has forty acknowledged frames
+ * and a last frame of ten votes. The watermark covers that frame in {@code acknowledged}, but not in {@code
+ * unacknowledged}.
  */
 @Tag("Q1")
 class AcceptorDamageTest {
@@ -47,7 +48,7 @@ class AcceptorDamageTest {
     private Path directory;
 
     private Path acknowledged;
-    private Path before;
+    private Path unacknowledged;
     private int lastFrame;
 
     @BeforeEach
@@ -57,7 +58,7 @@ class AcceptorDamageTest {
                 new AcceptorStoreSettings(acknowledged, Stores.REPLICA, Births.GROUP, 1 << 20, 10_000, 1024);
         try (AcceptorStore store = AcceptorStore.open(big, null, (reason, cause) -> {})) {
             for (int i = 0; i < SINGLE; i++) {
-                ask(store, vote(i));
+                send(store, vote(i));
             }
         }
         Path watermark = directory.resolve("watermark-before");
@@ -65,11 +66,11 @@ class AcceptorDamageTest {
         long size = Files.size(newest(acknowledged));
         appendOneFrame();
         lastFrame = (int) (Files.size(newest(acknowledged)) - size);
-        before = copy(acknowledged, directory.resolve("before"));
-        Files.copy(watermark, before.resolve("watermark"), StandardCopyOption.REPLACE_EXISTING);
+        unacknowledged = copy(acknowledged, directory.resolve("before"));
+        Files.copy(watermark, unacknowledged.resolve("watermark"), StandardCopyOption.REPLACE_EXISTING);
     }
 
-    /** Ten votes in one frame; the seam below the store makes sure that they are. */
+    /** Appends ten votes directly to the segment log, which guarantees that they share one frame. */
     private void appendOneFrame() throws IOException {
         AcceptorStoreSettings big =
                 new AcceptorStoreSettings(acknowledged, Stores.REPLICA, Births.GROUP, 1 << 20, 10_000, 1024);
@@ -99,7 +100,7 @@ class AcceptorDamageTest {
         Files.write(file, bytes);
     }
 
-    private Path fresh(Path of, String name) throws IOException {
+    private Path copyOf(Path of, String name) throws IOException {
         return copy(of, directory.resolve(name));
     }
 
@@ -109,7 +110,7 @@ class AcceptorDamageTest {
                 .isThrownBy(() -> open(storage))
                 .withMessageContaining(why)
                 .satisfies(e -> assertThat(e.action()).contains("Do not change the file"));
-        assertThat(newest(storage)).as("what is refused is left as it is").hasBinaryContent(found);
+        assertThat(newest(storage)).as("a rejected segment is left unchanged").hasBinaryContent(found);
     }
 
     private static void assertHasVotes(Path storage, int count) {
@@ -117,7 +118,7 @@ class AcceptorDamageTest {
             assertThat(votes(store, LongStream.range(0, SINGLE + IN_LAST)))
                     .containsExactlyElementsOf(
                             LongStream.range(0, count).boxed().toList());
-            ask(store, vote(1_000));
+            send(store, vote(1_000));
         }
         try (AcceptorStore store = open(storage)) {
             assertThat(hasVote(store, 1_000)).isTrue();
@@ -125,33 +126,33 @@ class AcceptorDamageTest {
     }
 
     @Test
-    void aTailThatNobodyWasAnsweredForIsCutOff() throws IOException {
+    void discardsATruncatedLastWriteThatWasNeverAcknowledged() throws IOException {
         for (int cut = 1; cut <= lastFrame; cut += cut < 24 ? 1 : 79) {
-            Path storage = fresh(before, "cut-" + cut);
+            Path storage = copyOf(unacknowledged, "cut-" + cut);
             cut(storage, cut);
             assertHasVotes(storage, SINGLE);
         }
-        assertHasVotes(fresh(before, "whole"), SINGLE + IN_LAST);
+        assertHasVotes(copyOf(unacknowledged, "whole"), SINGLE + IN_LAST);
     }
 
     @Test
-    void aTailThatSomebodyWasAnsweredForIsNot() throws IOException {
+    void refusesToOpenIfAnAcknowledgedWriteIsTruncated() throws IOException {
         for (int cut = 1; cut <= 4096; cut += cut < 24 || Math.abs(cut - lastFrame) < 3 ? 1 : 197) {
-            Path storage = fresh(acknowledged, "cut-" + cut);
+            Path storage = copyOf(acknowledged, "cut-" + cut);
             cut(storage, cut);
             assertRefused(storage, "was acknowledged");
             if (cut > lastFrame) {
-                Path older = fresh(before, "older-" + cut);
+                Path older = copyOf(unacknowledged, "older-" + cut);
                 cut(older, cut);
                 assertRefused(older, "was acknowledged");
             }
         }
     }
 
-    /** The pages of a write reach the disk in any order: here the first ones did not, and records behind them are whole. */
+    /** The pages of a write reach the disk in any order, so intact records may follow the missing pages. */
     @Test
-    void aLastWriteOfWhichOnlyLaterPagesArrivedIsATornTail() throws IOException {
-        Path storage = fresh(before, "hole");
+    void discardsAnUnacknowledgedLastWriteWhoseFirstPagesAreMissing() throws IOException {
+        Path storage = copyOf(unacknowledged, "hole");
         Path segment = newest(storage);
         byte[] bytes = Files.readAllBytes(segment);
         Arrays.fill(bytes, bytes.length - lastFrame, bytes.length - lastFrame / 2, (byte) 0);
@@ -160,33 +161,33 @@ class AcceptorDamageTest {
     }
 
     @Test
-    void aFlippedBitBeforeGoodRecordsIsRefused() throws IOException {
+    void refusesToOpenIfValidRecordsFollowAFlippedBit() throws IOException {
         Random random = new Random(17);
         long size = Files.size(newest(acknowledged));
         for (int i = 0; i < 40; i++) {
-            Path storage = fresh(acknowledged, "flip-" + i);
+            Path storage = copyOf(acknowledged, "flip-" + i);
             flip(newest(storage), random.nextLong(size - lastFrame), random.nextInt(8));
             assertRefused(storage, "valid records follow");
         }
     }
 
     @Test
-    void aFlippedBitInTheLastAnsweredRecordIsRefusedToo() throws IOException {
+    void refusesToOpenIfTheLastAcknowledgedRecordHasAFlippedBit() throws IOException {
         long size = Files.size(newest(acknowledged));
         for (int i = 1; i <= lastFrame; i += 29) {
-            Path storage = fresh(acknowledged, "flip-" + i);
+            Path storage = copyOf(acknowledged, "flip-" + i);
             flip(newest(storage), size - i, i % 8);
             assertRefused(storage, "was acknowledged");
         }
     }
 
     @Test
-    void bytesOfAnotherStorageAreNotValidHere() throws IOException {
+    void refusesToOpenASegmentCopiedFromAnotherAcceptor() throws IOException {
         Path other = directory.resolve("other");
         try (AcceptorStore store = open(other)) {
-            ask(store, vote(1));
+            send(store, vote(1));
         }
-        Path storage = fresh(acknowledged, "mixed");
+        Path storage = copyOf(acknowledged, "mixed");
         Files.copy(newest(other), newest(storage), StandardCopyOption.REPLACE_EXISTING);
         assertRefused(storage, "was acknowledged");
     }
@@ -200,7 +201,7 @@ class AcceptorDamageTest {
         }
         for (Path file : files) {
             for (FileDamage damage : FileDamage.values()) {
-                Path damaged = fresh(storage, file + "-" + damage);
+                Path damaged = copyOf(storage, file + "-" + damage);
                 damage.applyTo(damaged.resolve(file));
                 try (AcceptorStore store = open(damaged)) {
                     assertThat(votes(store, LongStream.range(0, IN_SEVERAL)))
@@ -216,7 +217,7 @@ class AcceptorDamageTest {
 
     /** Segments outside the range that the file states are deleted as the remains of a crash. */
     @Test
-    void aFlippedBitInTheRangeOfSegmentsDeletesNothing() throws IOException {
+    void refusesToOpenDamagedMetadataWithoutDeletingSegments() throws IOException {
         Path storage = withSeveralSegments();
         List<Path> segments = segments(storage);
         Path metadata = storage.resolve("acceptor");
@@ -229,14 +230,14 @@ class AcceptorDamageTest {
     private Path withSeveralSegments() {
         Path storage = directory.resolve("segmented");
         try (AcceptorStore store = open(storage)) {
-            IntStream.range(0, IN_SEVERAL).forEach(i -> ask(store, vote(i)));
+            IntStream.range(0, IN_SEVERAL).forEach(i -> send(store, vote(i)));
         }
         assertThat(segments(storage)).hasSizeGreaterThan(2);
         return storage;
     }
 
     @Test
-    void aMissingFileIsRefused() throws IOException {
+    void refusesToOpenIfAFileIsMissingOrAnOlderSegmentIsDamaged() throws IOException {
         Path storage = directory.resolve("several");
         try (AcceptorStore store = open(storage)) {
             List<CompletableFuture<?>> replies = IntStream.range(0, 200)
@@ -244,25 +245,25 @@ class AcceptorDamageTest {
                     .<CompletableFuture<?>>map(it -> it)
                     .toList();
             replies.forEach(CompletableFuture::join);
-            ask(store, vote(300));
-            IntStream.range(400, 440).forEach(i -> ask(store, vote(i)));
+            send(store, vote(300));
+            IntStream.range(400, 440).forEach(i -> send(store, vote(i)));
         }
         assertThat(segments(storage)).hasSizeGreaterThan(2);
         for (Path segment : segments(storage)) {
-            Path lost = fresh(storage, "lost-" + segment.getFileName());
+            Path lost = copyOf(storage, "lost-" + segment.getFileName());
             Files.delete(lost.resolve(segment.getFileName()));
             assertThatExceptionOfType(StartupRefusedException.class)
                     .isThrownBy(() -> open(lost))
                     .withMessageContaining("is missing");
         }
-        Path middle = fresh(storage, "middle");
+        Path middle = copyOf(storage, "middle");
         flip(segments(middle).get(1), 700, 3);
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> open(middle))
                 .withMessageContaining("damaged at byte");
-        Path blind = fresh(storage, "blind");
-        Files.delete(blind.resolve("watermark"));
-        assertThatExceptionOfType(StartupRefusedException.class).isThrownBy(() -> open(blind));
-        open(fresh(storage, "whole")).close();
+        Path withoutWatermark = copyOf(storage, "blind");
+        Files.delete(withoutWatermark.resolve("watermark"));
+        assertThatExceptionOfType(StartupRefusedException.class).isThrownBy(() -> open(withoutWatermark));
+        open(copyOf(storage, "whole")).close();
     }
 }

@@ -1,9 +1,9 @@
 package io.assent.coordinator.paxos.storage;
 
-import static io.assent.coordinator.paxos.storage.Stores.ask;
 import static io.assent.coordinator.paxos.storage.Stores.hasVote;
 import static io.assent.coordinator.paxos.storage.Stores.open;
 import static io.assent.coordinator.paxos.storage.Stores.segments;
+import static io.assent.coordinator.paxos.storage.Stores.send;
 import static io.assent.coordinator.paxos.storage.Stores.settings;
 import static io.assent.coordinator.paxos.storage.Stores.vote;
 import static io.assent.coordinator.paxos.storage.Stores.votes;
@@ -39,16 +39,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes, fsyncs and disks that fail: nothing is answered that is not on the disk, and nothing afterwards. */
+/** Tests that an acceptor acknowledges only persisted records, and stops after a failed write or fsync. */
 @Tag("3.1")
 class AcceptorFailureTest {
 
     @TempDir
     private Path directory;
 
-    private final List<String> told = new CopyOnWriteArrayList<>();
+    private final List<String> failures = new CopyOnWriteArrayList<>();
 
-    /** Files whose writes or fsyncs fail when they are told to. */
+    /** Storage files whose writes or fsyncs fail on demand. */
     private static final class FailingFiles extends StorageFiles {
         private volatile boolean writesFail;
         private volatile boolean forcesFail;
@@ -56,7 +56,7 @@ class AcceptorFailureTest {
 
         @Override
         FileChannel open(Path file, OpenOption... options) throws IOException {
-            return new Failing(super.open(file, options), this);
+            return new FailingChannel(super.open(file, options), this);
         }
 
         @Override
@@ -66,18 +66,18 @@ class AcceptorFailureTest {
     }
 
     private AcceptorStore open(FailingFiles files) {
-        return AcceptorStore.open(settings(directory), files, null, () -> 77, (reason, cause) -> told.add(reason));
+        return AcceptorStore.open(settings(directory), files, null, () -> 77, (reason, cause) -> failures.add(reason));
     }
 
     @Test
-    void whatWasNotForcedIsNotAnswered() {
+    void aFailedWriteOrFsyncFailsTheRequestAndAllLaterRequests() {
         for (int round = 0; round < 2; round++) {
             boolean write = round == 0;
             int first = 10 * round;
             FailingFiles files = new FailingFiles();
-            told.clear();
+            failures.clear();
             AcceptorStore store = open(files);
-            assertThat(ask(store, vote(first))).isInstanceOf(AcceptorReply.VotesAccepted.class);
+            assertThat(send(store, vote(first))).isInstanceOf(AcceptorReply.VotesAccepted.class);
             files.writesFail = write;
             files.forcesFail = !write;
 
@@ -86,7 +86,7 @@ class AcceptorFailureTest {
             assertThatThrownBy(() -> reply.get(60, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(AcceptorFailedException.class)
                     .hasMessageContaining("may or may not be on disk");
-            await().atMost(Duration.ofSeconds(60)).until(() -> told.size() == 1);
+            await().atMost(Duration.ofSeconds(60)).until(() -> failures.size() == 1);
             files.writesFail = false;
             files.forcesFail = false;
             assertThatThrownBy(() -> store.submit(vote(first + 2)).get(60, TimeUnit.SECONDS))
@@ -104,14 +104,14 @@ class AcceptorFailureTest {
     void stopsBeforeTheDiskIsFull() {
         FailingFiles files = new FailingFiles();
         try (AcceptorStore store = open(files)) {
-            ask(store, vote(1));
+            send(store, vote(1));
             files.free = 1;
             List<CompletableFuture<AcceptorReply>> replies = new ArrayList<>();
             for (int i = 2; i < 5_000; i++) {
                 replies.add(store.submit(vote(i)));
             }
-            await().atMost(Duration.ofSeconds(30)).until(() -> !told.isEmpty());
-            assertThat(told.get(0)).contains("only 1 bytes are free");
+            await().atMost(Duration.ofSeconds(30)).until(() -> !failures.isEmpty());
+            assertThat(failures.get(0)).contains("only 1 bytes are free");
             assertThat(replies).anyMatch(CompletableFuture::isCompletedExceptionally);
         }
         assertThatExceptionOfType(StartupRefusedException.class)
@@ -119,35 +119,35 @@ class AcceptorFailureTest {
                 .satisfies(e -> assertThat(e.action()).contains("Free space"));
     }
 
-    /** A real one, on a file system of 1 MB; what was answered before it was full is there afterwards. */
+    /** Fills a real file system of 1 MB. */
     @Test
     @SystemTest
-    void survivesAFullDisk() throws Exception {
+    void acknowledgedVotesSurviveAFullDisk() throws Exception {
         Path small = Files.createDirectories(directory.resolve("small"));
         assumeThat(run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", small.toString()))
-                .as("mounting a small file system needs rights that this user has not")
+                .as("mounting a small file system requires privileges that this user lacks")
                 .isZero();
         try {
             AcceptorStoreSettings settings =
                     new AcceptorStoreSettings(small, Stores.REPLICA, Births.GROUP, 64 * 1024, 100_000, 0);
-            List<Long> answered = new ArrayList<>();
-            try (AcceptorStore store = AcceptorStore.open(settings, null, (reason, cause) -> told.add(reason))) {
+            List<Long> acknowledged = new ArrayList<>();
+            try (AcceptorStore store = AcceptorStore.open(settings, null, (reason, cause) -> failures.add(reason))) {
                 List<CompletableFuture<AcceptorReply>> replies = IntStream.range(0, 20_000)
                         .mapToObj(i -> store.submit(vote(i)))
                         .toList();
-                await().atMost(Duration.ofSeconds(30)).until(() -> !told.isEmpty());
+                await().atMost(Duration.ofSeconds(30)).until(() -> !failures.isEmpty());
                 for (int i = 0; i < replies.size(); i++) {
                     if (!replies.get(i).isCompletedExceptionally()
                             && replies.get(i).isDone()) {
-                        answered.add((long) i);
+                        acknowledged.add((long) i);
                     }
                 }
             }
-            assertThat(told.get(0)).contains("No space left");
-            assertThat(answered).isNotEmpty().hasSizeLessThan(20_000);
+            assertThat(failures.get(0)).contains("No space left");
+            assertThat(acknowledged).isNotEmpty().hasSizeLessThan(20_000);
             Path room = Stores.copy(small, directory.resolve("room"));
             try (AcceptorStore store = Stores.open(room)) {
-                assertThat(votes(store, LongStream.range(0, 20_000))).containsAll(answered);
+                assertThat(votes(store, LongStream.range(0, 20_000))).containsAll(acknowledged);
             }
         } finally {
             run("umount", "-l", small.toString());
@@ -159,13 +159,13 @@ class AcceptorFailureTest {
         return new ProcessBuilder(command).inheritIO().start().waitFor();
     }
 
-    /** A channel over another one. */
-    private static final class Failing extends FileChannel {
-        private final FileChannel under;
+    /** A channel that injects the failures set in {@link FailingFiles}. */
+    private static final class FailingChannel extends FileChannel {
+        private final FileChannel delegate;
         private final FailingFiles files;
 
-        Failing(FileChannel under, FailingFiles files) {
-            this.under = under;
+        FailingChannel(FileChannel delegate, FailingFiles files) {
+            this.delegate = delegate;
             this.files = files;
         }
 
@@ -174,10 +174,10 @@ class AcceptorFailureTest {
             if (files.writesFail) {
                 ByteBuffer part = from.duplicate();
                 part.limit(part.position() + part.remaining() / 2);
-                under.write(part, position);
+                delegate.write(part, position);
                 throw new IOException("Input/output error");
             }
-            return under.write(from, position);
+            return delegate.write(from, position);
         }
 
         @Override
@@ -185,28 +185,28 @@ class AcceptorFailureTest {
             if (files.forcesFail) {
                 throw new IOException("Input/output error");
             }
-            under.force(metaData);
+            delegate.force(metaData);
         }
 
         @Override
         public FileChannel truncate(long size) throws IOException {
-            under.truncate(size);
+            delegate.truncate(size);
             return this;
         }
 
         @Override
         protected void implCloseChannel() throws IOException {
-            under.close();
+            delegate.close();
         }
 
         @Override
         public int read(ByteBuffer to) throws IOException {
-            return under.read(to);
+            return delegate.read(to);
         }
 
         @Override
         public long read(ByteBuffer[] to, int offset, int length) throws IOException {
-            return under.read(to, offset, length);
+            return delegate.read(to, offset, length);
         }
 
         @Override
@@ -221,18 +221,18 @@ class AcceptorFailureTest {
 
         @Override
         public long position() throws IOException {
-            return under.position();
+            return delegate.position();
         }
 
         @Override
         public FileChannel position(long newPosition) throws IOException {
-            under.position(newPosition);
+            delegate.position(newPosition);
             return this;
         }
 
         @Override
         public long size() throws IOException {
-            return under.size();
+            return delegate.size();
         }
 
         @Override
@@ -247,7 +247,7 @@ class AcceptorFailureTest {
 
         @Override
         public int read(ByteBuffer to, long position) throws IOException {
-            return under.read(to, position);
+            return delegate.read(to, position);
         }
 
         @Override

@@ -1,7 +1,7 @@
 package io.assent.coordinator.paxos.storage;
 
-import static io.assent.coordinator.paxos.storage.Stores.ask;
 import static io.assent.coordinator.paxos.storage.Stores.open;
+import static io.assent.coordinator.paxos.storage.Stores.send;
 import static io.assent.coordinator.paxos.storage.Stores.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code kill -9} of a process in the middle of its writes, again and again over the same files. */
+/** Tests that acknowledged votes survive {@code kill -9} during writes, repeatedly on the same files. */
 @Tag("3.1")
 @SystemTest
 class AcceptorKillTest {
@@ -33,41 +33,41 @@ class AcceptorKillTest {
     private Path directory;
 
     @Test
-    void everyAnsweredRecordIsThereAfterwards() throws Exception {
+    void acknowledgedVotesSurviveAKillDuringWrites() throws Exception {
         long first = 0;
         int all = 0;
         for (int kill = 0; kill < KILLS; kill++) {
-            List<Long> answered = answeredUntilKilled(first, 1_500 + 400 * kill);
-            long last = answered.stream().mapToLong(Long::longValue).max().orElseThrow();
+            List<Long> acknowledged = acknowledgedUntilKilled(first, 1_500 + 400 * kill);
+            long last = acknowledged.stream().mapToLong(Long::longValue).max().orElseThrow();
             try (AcceptorStore store = open(directory)) {
-                Set<Long> lost = new TreeSet<>(answered);
-                votes(store, answered.stream().mapToLong(Long::longValue)).forEach(lost::remove);
+                Set<Long> lost = new TreeSet<>(acknowledged);
+                votes(store, acknowledged.stream().mapToLong(Long::longValue)).forEach(lost::remove);
                 lost.removeIf(sequence -> isForgotten(store, sequence));
                 assertThat(lost).as("after kill %s", kill).isEmpty();
             }
-            all += answered.size();
+            all += acknowledged.size();
             first = last + 1_000;
         }
-        System.out.println(KILLS + " kills, " + all + " answered votes, all there");
+        System.out.println(KILLS + " kills, " + all + " acknowledged votes, none lost");
     }
 
     private static boolean isForgotten(AcceptorStore store, long sequence) {
-        return ask(store, Stores.vote(sequence)) instanceof AcceptorReply.Rejected rejected
+        return send(store, Stores.vote(sequence)) instanceof AcceptorReply.Rejected rejected
                 && rejected.reason() == AcceptorReply.Reason.FORGOTTEN;
     }
 
-    private List<Long> answeredUntilKilled(long first, int enough) throws IOException, InterruptedException {
+    private List<Long> acknowledgedUntilKilled(long first, int enough) throws IOException, InterruptedException {
         Process victim = Watchdog.start(new ProcessBuilder(Jvm.command(
                         Jvm.mainClass(KillVictim.class), List.of(directory.toString(), Long.toString(first))))
                 .redirectError(ProcessBuilder.Redirect.INHERIT));
-        List<Long> answered = new ArrayList<>();
+        List<Long> acknowledged = new ArrayList<>();
         try (BufferedReader out =
                 new BufferedReader(new InputStreamReader(victim.getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = out.readLine(); line != null; line = out.readLine()) {
                 if (line.matches("[0-9]+")) {
-                    answered.add(Long.parseLong(line));
+                    acknowledged.add(Long.parseLong(line));
                 }
-                if (answered.size() == enough) {
+                if (acknowledged.size() == enough) {
                     // Unlike Process.destroyForcibly, this leaves the pipe open for the remaining output.
                     victim.toHandle().destroyForcibly();
                 }
@@ -75,7 +75,7 @@ class AcceptorKillTest {
         }
         assertThat(victim.waitFor()).as("ended by SIGKILL").isEqualTo(137);
         // The last line may be cut short by the kill, and then be another number.
-        answered.removeLast();
-        return answered;
+        acknowledged.removeLast();
+        return acknowledged;
     }
 }

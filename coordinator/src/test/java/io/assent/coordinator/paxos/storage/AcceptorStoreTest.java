@@ -1,13 +1,13 @@
 package io.assent.coordinator.paxos.storage;
 
 import static io.assent.coordinator.paxos.storage.Stores.REPLICA;
-import static io.assent.coordinator.paxos.storage.Stores.ask;
 import static io.assent.coordinator.paxos.storage.Stores.forget;
 import static io.assent.coordinator.paxos.storage.Stores.hasVote;
 import static io.assent.coordinator.paxos.storage.Stores.learned;
 import static io.assent.coordinator.paxos.storage.Stores.open;
 import static io.assent.coordinator.paxos.storage.Stores.promise;
 import static io.assent.coordinator.paxos.storage.Stores.segments;
+import static io.assent.coordinator.paxos.storage.Stores.send;
 import static io.assent.coordinator.paxos.storage.Stores.vote;
 import static io.assent.coordinator.paxos.storage.Stores.votes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests the persistence, compaction and identity checks of an acceptor's storage on real files. */
 @Tag("Q1")
 @Tag("Q6")
 @Tag("3.1")
@@ -42,24 +43,24 @@ class AcceptorStoreTest {
     private Path directory;
 
     @Test
-    void knowsAfterARestartWhatItAnswered() {
+    void keepsVotesPromisesAndUsedRoundsAcrossARestart() {
         AcceptorId self;
         try (AcceptorStore store = open(directory)) {
             self = store.self();
-            assertThat(ask(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
-            assertThat(ask(store, promise(2, 7))).isInstanceOf(AcceptorReply.Phase1b.class);
-            assertThat(ask(store, new AcceptorRequest.TakeRounds(1, 5))).isEqualTo(new AcceptorReply.RoundsTaken(1, 5));
+            assertThat(send(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
+            assertThat(send(store, promise(2, 7))).isInstanceOf(AcceptorReply.Phase1b.class);
+            assertThat(send(store, new AcceptorRequest.TakeRounds(1, 5))).isEqualTo(new AcceptorReply.RoundsTaken(1, 5));
         }
         try (AcceptorStore store = open(directory, self)) {
             assertThat(store.self()).isEqualTo(self);
             assertThat(hasVote(store, 1)).isTrue();
-            assertThat(ask(store, vote(2))).isEqualTo(new AcceptorReply.Refused(Stores.born(2), new Ballot(7)));
-            assertThat(ask(store, new AcceptorRequest.TakeRounds(1, 1))).isEqualTo(new AcceptorReply.RoundsTaken(6, 6));
+            assertThat(send(store, vote(2))).isEqualTo(new AcceptorReply.Refused(Stores.transactionId(2), new Ballot(7)));
+            assertThat(send(store, new AcceptorRequest.TakeRounds(1, 1))).isEqualTo(new AcceptorReply.RoundsTaken(6, 6));
         }
     }
 
     @Test
-    void writesForManyCallersAtOnce() throws IOException {
+    void persistsAllVotesOfManyConcurrentRequests() throws IOException {
         try (AcceptorStore store = open(directory)) {
             List<CompletableFuture<AcceptorReply>> replies = IntStream.range(0, 2_000)
                     .mapToObj(i -> store.submit(vote(i)))
@@ -72,9 +73,9 @@ class AcceptorStoreTest {
         }
     }
 
-    /** The bound is on the disk: 20,000 transactions pass, a few hundred of them at a time. */
+    /** Runs 20,000 transactions, 200 at a time, and checks that the disk usage stays bounded. */
     @Test
-    void whatIsForgottenLeavesTheDisk() {
+    void reclaimsTheDiskSpaceOfExpiredTransactionsButKeepsUnlearnedVotes() {
         int window = 200;
         long most = 0;
         try (AcceptorStore store = open(directory)) {
@@ -87,30 +88,30 @@ class AcceptorStoreTest {
                     }
                 }
                 replies.forEach(CompletableFuture::join);
-                ask(store, forget(begin + window - 1));
+                send(store, forget(begin + window - 1));
                 most = Math.max(most, bytes());
             }
         }
         assertThat(most).isLessThan(300_000);
         assertThat(segments(directory).get(0).getFileName().toString()).isNotEqualTo("segment-000000001");
         try (AcceptorStore store = open(directory)) {
-            assertThat(ask(store, vote(7))).isEqualTo(forgotten(7));
-            assertThat(((AcceptorReply.Unlearned) ask(store, new AcceptorRequest.ListUnlearned(null, 100))).held())
-                    .as("what is not LEARNED is kept, through all segments")
+            assertThat(send(store, vote(7))).isEqualTo(forgotten(7));
+            assertThat(((AcceptorReply.Unlearned) send(store, new AcceptorRequest.ListUnlearned(null, 100))).held())
+                    .as("unlearned transactions survive compaction")
                     .hasSize(20);
         }
     }
 
-    /** The first frame of the only segment that is left says where the numbers begin, so it must be whole. */
+    /** The first frame of the remaining segment defines where the numbering starts, so it must be intact. */
     @Test
-    void aDamagedBeginningAfterADeletionIsRefused() throws IOException {
+    void refusesToOpenIfTheFirstFrameIsDamagedAfterCompaction() throws IOException {
         try (AcceptorStore store = open(directory)) {
             for (int i = 0; i < 400; i++) {
                 CompletableFuture<AcceptorReply> reply = store.submit(vote(i));
                 store.submit(learned(i)).join();
                 assertThat(reply).isCompleted();
             }
-            ask(store, forget(399));
+            send(store, forget(399));
         }
         assertThat(segments(directory)).hasSize(1);
         byte[] bytes = Files.readAllBytes(segments(directory).get(0));
@@ -127,10 +128,10 @@ class AcceptorStoreTest {
     }
 
     private static AcceptorReply forgotten(long sequence) {
-        return new AcceptorReply.Rejected(Stores.born(sequence), AcceptorReply.Reason.FORGOTTEN);
+        return new AcceptorReply.Rejected(Stores.transactionId(sequence), AcceptorReply.Reason.FORGOTTEN);
     }
 
-    /** A segment that is deleted while this looks has no length. */
+    /** Returns the total size of the segments. A segment that is deleted concurrently counts as empty. */
     private long bytes() {
         return segments(directory).stream()
                 .mapToLong(segment -> segment.toFile().length())
@@ -138,7 +139,7 @@ class AcceptorStoreTest {
     }
 
     @Test
-    void refusesMoreThanMayWaitAndWhatComesAfterTheEnd() {
+    void rejectsRequestsWhenTheQueueIsFullOrTheStoreIsClosed() {
         AcceptorStoreSettings one = new AcceptorStoreSettings(directory, REPLICA, Births.GROUP, 4096, 1, 1024);
         AcceptorStore store = AcceptorStore.open(one, null, (reason, cause) -> {});
         List<CompletableFuture<AcceptorReply>> replies =
@@ -153,24 +154,24 @@ class AcceptorStoreTest {
     }
 
     @Test
-    void oneProcessAtATime() {
+    void refusesToOpenADirectoryThatIsAlreadyInUse() {
         try (AcceptorStore store = open(directory)) {
             assertThatExceptionOfType(StartupRefusedException.class)
                     .isThrownBy(() -> open(directory))
                     .withMessageContaining("in use by another process");
-            assertThat(ask(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
+            assertThat(send(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
         }
         open(directory).close();
     }
 
-    /** Q1. */
+    /** Covers rule Q1. */
     @Test
-    void aWipedOrForeignStorageIsNotThisAcceptor() throws IOException {
+    void refusesToOpenStorageThatWasWipedOrBelongsToAnotherAcceptor() throws IOException {
         Path first = directory.resolve("first");
         AcceptorId self;
         try (AcceptorStore store = open(first)) {
             self = store.self();
-            ask(store, promise(1, 7));
+            send(store, promise(1, 7));
         }
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> open(directory.resolve("missing"), self))
@@ -192,10 +193,10 @@ class AcceptorStoreTest {
     }
 
     @Test
-    void aStorageThatACrashLeftHalfFoundedIsFoundedAgain() throws IOException {
+    void initializesTheStorageAgainAfterACrashDuringItsCreation() throws IOException {
         Files.write(directory.resolve("segment-000000001"), new byte[0]);
         try (AcceptorStore store = open(directory)) {
-            assertThat(ask(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
+            assertThat(send(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
         }
     }
 }

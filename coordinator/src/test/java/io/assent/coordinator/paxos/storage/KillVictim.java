@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 /**
- * The process that is killed: it votes, learns and forgets without end, and writes a line for each vote that was
- * answered. Arguments: the directory, the first sequence number.
+ * The process that {@link AcceptorKillTest} kills. It writes votes, outcomes and floors in an endless loop, and prints
+ * a line for each acknowledged vote. Its arguments are the directory and the first sequence number.
  */
 final class KillVictim {
 
@@ -16,7 +16,7 @@ final class KillVictim {
     private static final int BEHIND = 500;
 
     private final AcceptorStore store;
-    private final Semaphore places = new Semaphore(IN_FLIGHT);
+    private final Semaphore permits = new Semaphore(IN_FLIGHT);
     private final Deque<CompletableFuture<?>> sent = new ArrayDeque<>();
 
     private KillVictim(AcceptorStore store) {
@@ -34,11 +34,11 @@ final class KillVictim {
     }
 
     private void vote(long sequence) throws InterruptedException {
-        places.acquire();
+        permits.acquire();
         send(store.submit(Stores.vote(sequence)).thenAccept(reply -> {
-            // The writer's thread alone prints.
+            // Only the store's writer thread prints.
             System.out.println(sequence);
-            places.release();
+            permits.release();
         }));
     }
 

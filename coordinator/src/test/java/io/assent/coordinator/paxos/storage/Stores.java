@@ -25,11 +25,11 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Words for tests of storages: one replica of the imaginary group, small segments. */
+/** Opens acceptor stores with small segments, and creates and sends requests for them. */
 final class Stores {
 
     static final String REPLICA = "n1";
-    static final Registered J =
+    static final Registered MEMBERS =
             new Registered(List.of(new Address("bank-a", "http://bank-a"), new Address("bank-b", "http://bank-b")));
 
     private static final AtomicLong BALLOTS = new AtomicLong(1_000_000);
@@ -50,27 +50,27 @@ final class Stores {
         });
     }
 
-    static TransactionId born(long sequence) {
+    static TransactionId transactionId(long sequence) {
         return Births.born(5, sequence, Protocol.PAXOS_COMMIT);
     }
 
     static AcceptorRequest vote(long sequence) {
-        return new AcceptorRequest.VoteBundle(born(sequence), J, List.of("bank-a"));
+        return new AcceptorRequest.VoteBundle(transactionId(sequence), MEMBERS, List.of("bank-a"));
     }
 
     static AcceptorRequest promise(long sequence, long ballot) {
-        return new AcceptorRequest.Phase1a(born(sequence), new Ballot(ballot));
+        return new AcceptorRequest.Phase1a(transactionId(sequence), new Ballot(ballot));
     }
 
     static AcceptorRequest learned(long sequence) {
-        return new AcceptorRequest.Learned(born(sequence));
+        return new AcceptorRequest.Learned(transactionId(sequence));
     }
 
     static AcceptorRequest forget(long sequence) {
         return new AcceptorRequest.Forget(Births.INCARNATION, new Horizon(5, sequence));
     }
 
-    static AcceptorReply ask(AcceptorStore store, AcceptorRequest request) {
+    static AcceptorReply send(AcceptorStore store, AcceptorRequest request) {
         try {
             return store.submit(request).get(30, TimeUnit.SECONDS);
         } catch (Exception e) {
@@ -78,12 +78,12 @@ final class Stores {
         }
     }
 
-    /** Whether it has the vote; asking is a promise, so no vote comes through afterwards. */
+    /** Returns whether the store has a vote. The query is a promise, so the store refuses later votes. */
     static boolean hasVote(AcceptorStore store, long sequence) {
-        return isVote(ask(store, promise(sequence, BALLOTS.incrementAndGet())));
+        return isVote(send(store, promise(sequence, BALLOTS.incrementAndGet())));
     }
 
-    /** Those of the transactions of which it has the vote; asked side by side. */
+    /** Returns the sequence numbers for which the store has a vote. The queries run concurrently. */
     static List<Long> votes(AcceptorStore store, LongStream sequences) {
         Map<Long, CompletableFuture<AcceptorReply>> replies = new TreeMap<>();
         sequences.forEach(
@@ -108,7 +108,7 @@ final class Stores {
         }
     }
 
-    /** A copy of a storage that is not open. */
+    /** Copies the files of a closed store. */
     static Path copy(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         List<Path> files = new ArrayList<>();

@@ -1,2 +1,2 @@
-/** The acceptor's storage over real files: restarts, kills, damage, full disks. */
+/** Tests the acceptor's storage on real files: restarts, kills, damage, full disks. */
 package io.assent.coordinator.paxos.storage;
