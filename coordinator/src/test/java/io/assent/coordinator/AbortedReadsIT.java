@@ -14,11 +14,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every node of a real cluster reports an aborted transaction as ABORTED, not as pending. */
+/** Tests that every node of a real cluster reports an aborted transaction as ABORTED, not as pending. */
 @SystemTest
 class AbortedReadsIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     private Path directory;
@@ -37,7 +37,7 @@ class AbortedReadsIT {
     }
 
     private String begin(int node, Protocol protocol) {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .until(
                         () -> nodes.api(node)
                                 .post("/v1/transactions", "{'protocol':'" + protocol + "','timeout':'PT1H'}"),
@@ -50,7 +50,7 @@ class AbortedReadsIT {
     }
 
     private int leader() {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                         .until(
                                 () -> nodes.api(1).get("/v1/cluster").text("/groups/0/leader"),
                                 name -> name.matches("n[1-3]"))
@@ -59,7 +59,7 @@ class AbortedReadsIT {
     }
 
     @Test
-    void anAbortedTransactionIsAbortedAtEveryNodeAndAfterAnElection() {
+    void everyNodeReportsAnAbortedTransactionAsAbortedEvenAfterAnElection() {
         String left = begin(1, Protocol.PAXOS_COMMIT);
         for (Protocol protocol : Protocol.values()) {
             String id = begin(1, protocol);
@@ -76,7 +76,7 @@ class AbortedReadsIT {
         List<Integer> others =
                 IntStream.rangeClosed(1, 3).filter(n -> n != stopped).boxed().toList();
         for (int node : others) {
-            await().atMost(PATIENCE).until(() -> isRecoveredAsAborted(node, left));
+            await().atMost(TIMEOUT).until(() -> isRecoveredAsAborted(node, left));
         }
     }
 

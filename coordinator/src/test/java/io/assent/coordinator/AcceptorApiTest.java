@@ -30,7 +30,7 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-/** What participants and other nodes ask the acceptor of a node. */
+/** Tests the routes through which participants and other nodes call a node's Paxos Commit acceptor. */
 @ApiTest
 @DirtiesContext
 @Tag("Q1")
@@ -43,7 +43,7 @@ class AcceptorApiTest {
     private final OwnAcceptors own;
     private final Acceptors acceptors;
     private final Api api;
-    private final Queue<AcceptorReply.VotesAccepted> told = new ConcurrentLinkedQueue<>();
+    private final Queue<AcceptorReply.VotesAccepted> notifications = new ConcurrentLinkedQueue<>();
 
     AcceptorApiTest(FakeGroup group, OwnAcceptors own, AcceptorsByGroup acceptors, Api api) {
         this.group = group;
@@ -65,11 +65,11 @@ class AcceptorApiTest {
         }
         acceptors.listen((by, votes) -> {
             assertThat(by).isEqualTo(acceptors.self());
-            told.add(votes);
+            notifications.add(votes);
         });
     }
 
-    private String to() {
+    private String recipientFields() {
         AcceptorId self = acceptors.self();
         return "'acceptor':'n1','incarnation':'" + (self == null ? "" : self.incarnationText()) + "'";
     }
@@ -80,12 +80,12 @@ class AcceptorApiTest {
     }
 
     private Api.Reply votes(String... votes) {
-        return api.post("/v1/acceptor/votes", "{" + to() + ",'votes':[" + String.join(",", votes) + "]}");
+        return api.post("/v1/acceptor/votes", "{" + recipientFields() + ",'votes':[" + String.join(",", votes) + "]}");
     }
 
-    private Api.Reply ask(String kind, String... requests) {
+    private Api.Reply sendAsNode(String kind, String... requests) {
         return api.post(
-                "/v1/acceptor/" + kind, "{" + to() + ",'group':0,'requests':[" + String.join(",", requests) + "]}");
+                "/v1/acceptor/" + kind, "{" + recipientFields() + ",'group':0,'requests':[" + String.join(",", requests) + "]}");
     }
 
     private static String promise(TransactionId id, long ballot) {
@@ -93,7 +93,7 @@ class AcceptorApiTest {
     }
 
     @Test
-    void votesAreAcceptedInTheOrderGivenAndTheLeaderIsToldOnceForEachList() {
+    void acceptsVotesInOrderAndNotifiesTheLeaderOncePerTransaction() {
         TransactionId one = group.issuePaxos();
         TransactionId other = group.issuePaxos();
 
@@ -103,11 +103,11 @@ class AcceptorApiTest {
         assertThat(reply.response().body())
                 .isEqualTo("{\"replies\":[" + accepted(one, "a") + "," + accepted(other, "b") + "," + accepted(one, "b")
                         + "]}");
-        assertThat(told)
+        assertThat(notifications)
                 .extracting(AcceptorReply.VotesAccepted::transaction, AcceptorReply.VotesAccepted::prepared)
                 .containsExactlyInAnyOrder(tuple(one, List.of("a", "b")), tuple(other, List.of("b")));
         votes(vote(one, "a")).expect(200);
-        assertThat(told).hasSize(3);
+        assertThat(notifications).hasSize(3);
     }
 
     private static String accepted(TransactionId id, String branch) {
@@ -115,22 +115,22 @@ class AcceptorApiTest {
     }
 
     @Test
-    void aVoteForAnotherAcceptorIsNotAccepted_Q1() {
+    void rejectsAVoteAddressedToAnotherAcceptor_Q1() {
         TransactionId id = group.issuePaxos();
         for (String identity :
-                List.of("'acceptor':'n1','incarnation':'00000000000000ab'", to().replace("'n1'", "'n2'"))) {
+                List.of("'acceptor':'n1','incarnation':'00000000000000ab'", recipientFields().replace("'n1'", "'n2'"))) {
             Api.Reply reply = api.post("/v1/acceptor/votes", "{" + identity + ",'votes':[" + vote(id, "a") + "]}")
                     .expect(200);
 
             assertThat(reply.text("/replies/0/accepted")).isEqualTo("false");
         }
-        assertThat(told).isEmpty();
-        assertThat(ask("promises", promise(id, 3)).expect(200).body().at("/replies/0/branches"))
+        assertThat(notifications).isEmpty();
+        assertThat(sendAsNode("promises", promise(id, 3)).expect(200).body().at("/replies/0/branches"))
                 .isEmpty();
     }
 
     @Test
-    void aVoteOfAGroupThatIsNotHereIsNotAccepted() {
+    void rejectsAVoteForAGroupThatTheNodeDoesNotHost() {
         TransactionId elsewhere = TransactionId.issue(
                 new TransactionId.Birth(9, FakeGroup.INCARNATION, FakeGroup.TERM, 0),
                 Protocol.PAXOS_COMMIT,
@@ -142,19 +142,19 @@ class AcceptorApiTest {
     }
 
     @Test
-    void aVoteAfterAPromiseIsRefusedWithIt() {
+    void rejectsAVoteAfterAPromiseAndReturnsThePromisedBallot() {
         TransactionId id = group.issuePaxos();
-        ask("promises", promise(id, 7)).expect(200);
+        sendAsNode("promises", promise(id, 7)).expect(200);
 
         Api.Reply reply = votes(vote(id, "a")).expect(200);
 
         assertThat(reply.text("/replies/0/accepted")).isEqualTo("false");
         assertThat(reply.body().at("/replies/0/promised").asLong()).isEqualTo(7);
-        assertThat(told).isEmpty();
+        assertThat(notifications).isEmpty();
     }
 
     @Test
-    void aVoteForAnotherListOfParticipantsIsNotAccepted() {
+    void rejectsAVoteWhoseParticipantsDifferFromAnEarlierVote() {
         TransactionId id = group.issuePaxos();
         votes(vote(id, "a")).expect(200);
 
@@ -165,7 +165,7 @@ class AcceptorApiTest {
     }
 
     @Test
-    void refusesAnIdThatIsNotOneOrWasNeverIssued() {
+    void rejectsAMalformedOrForgedTransactionId() {
         byte[] otherKey = new byte[IncarnationKey.LENGTH];
         otherKey[0] = 1;
         TransactionId forged = TransactionId.issue(
@@ -176,11 +176,11 @@ class AcceptorApiTest {
 
         votes(vote(forged, "a")).expect(ProblemType.MALFORMED_ID);
         votes(vote(forged, "a").replace(forged.toString(), "x")).expect(ProblemType.MALFORMED_ID);
-        ask("promises", promise(forged, 3).replace(forged.toString(), "x")).expect(ProblemType.MALFORMED_ID);
+        sendAsNode("promises", promise(forged, 3).replace(forged.toString(), "x")).expect(ProblemType.MALFORMED_ID);
     }
 
     @Test
-    void refusesATransactionThatHasNoAcceptors() {
+    void rejectsAVoteForATwoPhaseTransaction() {
         Api.Reply reply = votes(vote(group.issue(), "a")).expect(ProblemType.INVALID_REQUEST);
 
         assertThat(reply.fields()).containsExactly("votes[0].transaction");
@@ -188,7 +188,7 @@ class AcceptorApiTest {
     }
 
     @Test
-    void namesTheFieldOfAVoteThatIsWrong() {
+    void rejectsAnInvalidVoteAndNamesTheField() {
         TransactionId id = group.issuePaxos();
         api.post("/v1/acceptor/votes", "").expect(ProblemType.INVALID_REQUEST);
         api.post("/v1/acceptor/votes", "{'acceptor':'n1','incarnation':'x','votes':[]}")
@@ -211,22 +211,22 @@ class AcceptorApiTest {
     }
 
     @Test
-    void takesNoMoreVotesThanTheLimit() {
+    void rejectsARequestAboveTheItemOrSizeLimit() {
         TransactionId id = group.issuePaxos();
         String[] many = new String[257];
         Arrays.fill(many, vote(id, "a"));
         votes(many).expect(ProblemType.TOO_LARGE);
-        ask("promises", Collections.nCopies(257, promise(id, 3)).toArray(String[]::new))
+        sendAsNode("promises", Collections.nCopies(257, promise(id, 3)).toArray(String[]::new))
                 .expect(ProblemType.TOO_LARGE);
         votes(vote(id, "a") + " ".repeat(512 * 1024)).expect(ProblemType.TOO_LARGE);
     }
 
     @Test
-    void promisesTellWhatWasAcceptedAndAcceptancesFollowThem() {
+    void promiseReturnsAcceptedVotesAndBlocksProposalsOfLowerBallots() {
         TransactionId id = group.issuePaxos();
         votes(vote(id, "a")).expect(200);
 
-        Api.Reply promised = ask("promises", promise(id, 4)).expect(200);
+        Api.Reply promised = sendAsNode("promises", promise(id, 4)).expect(200);
         assertThat(promised.text("/replies/0/type")).isEqualTo("PROMISED");
         assertThat(promised.body().at("/replies/0/registrar/participants")).hasSize(2);
         assertThat(promised.text("/replies/0/branches/a/value")).isEqualTo("PREPARED");
@@ -234,54 +234,54 @@ class AcceptorApiTest {
         String proposal = "{'transaction':'" + id
                 + "','ballot':4,'participants':[{'participant':'a','endpoint':'http://a'},"
                 + "{'participant':'b','endpoint':'http://b'}],'branches':{'a':'PREPARED','b':'ABORTED'}}";
-        assertThat(ask("acceptances", proposal, proposal.replace("'ballot':4", "'ballot':3"))
+        assertThat(sendAsNode("acceptances", proposal, proposal.replace("'ballot':4", "'ballot':3"))
                         .expect(200)
                         .response()
                         .body())
                 .isEqualTo("{\"replies\":[{\"type\":\"ACCEPTED\"},{\"type\":\"REFUSED\",\"promised\":4}]}");
-        assertThat(ask("acceptances", proposal.replace("PREPARED", "YES"))
+        assertThat(sendAsNode("acceptances", proposal.replace("PREPARED", "YES"))
                         .expect(ProblemType.INVALID_REQUEST)
                         .fields())
                 .containsExactly("requests[0]");
     }
 
     @Test
-    void relayedVotesAreAcceptedAndNotReported() {
+    void acceptsRelayedVotesWithoutNotifyingTheLeader() {
         TransactionId id = group.issuePaxos();
         String relayed = vote(id, "a").replace("'branch':'a'", "'prepared':['a','b']");
 
-        assertThat(ask("relays", relayed).expect(200).response().body())
+        assertThat(sendAsNode("relays", relayed).expect(200).response().body())
                 .isEqualTo("{\"replies\":[{\"type\":\"VOTES_ACCEPTED\"}]}");
-        assertThat(told).isEmpty();
-        ask("relays", relayed.replace("'prepared'", "'ballot':1,'prepar'")).expect(ProblemType.INVALID_REQUEST);
+        assertThat(notifications).isEmpty();
+        sendAsNode("relays", relayed.replace("'prepared'", "'ballot':1,'prepar'")).expect(ProblemType.INVALID_REQUEST);
     }
 
     @Test
-    void unlearnedPagesAndSealsNameWhatIsHeld() {
+    void listsUnlearnedTransactionsInPagesAndRejectsOutdatedSeals() {
         TransactionId one = group.issuePaxos();
         TransactionId other = group.issuePaxos();
         votes(vote(one, "a"), vote(other, "a")).expect(200);
 
-        Api.Reply page = ask("unlearned", "{'after':'" + one + "','limit':1}").expect(200);
+        Api.Reply page = sendAsNode("unlearned", "{'after':'" + one + "','limit':1}").expect(200);
         assertThat(page.text("/replies/0/held/0")).isEqualTo(other.toString());
-        ask("unlearned", "{'limit':0}").expect(ProblemType.INVALID_REQUEST);
+        sendAsNode("unlearned", "{'limit':0}").expect(ProblemType.INVALID_REQUEST);
 
-        // Of another incarnation, so that the other tests go on.
+        // Seal another incarnation, so that the other tests are not affected.
         String seal = "{'incarnation':'00000000000000ab','fromTerm':1,'term':9,'sequence':9,'leaderTerm':9,'ballot':5}";
-        assertThat(ask("seals", seal).expect(200).response().body())
+        assertThat(sendAsNode("seals", seal).expect(200).response().body())
                 .isEqualTo("{\"replies\":[{\"type\":\"SEALED\",\"held\":[]}]}");
-        assertThat(ask("seals", seal.replace("'ballot':5", "'ballot':4"))
+        assertThat(sendAsNode("seals", seal.replace("'ballot':5", "'ballot':4"))
                         .expect(200)
                         .text("/replies/0/type"))
                 .isEqualTo("SEAL_REFUSED");
-        assertThat(ask("seals", seal.replace("'leaderTerm':9,'ballot':5", "'leaderTerm':8,'ballot':6"))
+        assertThat(sendAsNode("seals", seal.replace("'leaderTerm':9,'ballot':5", "'leaderTerm':8,'ballot':6"))
                         .expect(200)
                         .text("/replies/0/type"))
                 .isEqualTo("SEAL_REFUSED");
     }
 
     @Test
-    void whatIsMeantForAnotherAcceptorIsAnsweredWithWhoIsHere_Q1() {
+    void misaddressedRequestReturnsTheIdentityOfTheActualAcceptor_Q1() {
         Api.Reply reply = api.post(
                         "/v1/acceptor/promises",
                         "{'acceptor':'n1','incarnation':'00000000000000ab','group':0,'requests':["
@@ -289,13 +289,13 @@ class AcceptorApiTest {
                 .expect(200);
 
         assertThat(reply.response().body())
-                .isEqualTo(("{'replies':[{'type':'MISADDRESSED'," + to() + "}]}").replace('\'', '"'));
+                .isEqualTo(("{'replies':[{'type':'MISADDRESSED'," + recipientFields() + "}]}").replace('\'', '"'));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"relays", "promises", "acceptances", "seals", "unlearned"})
-    void nodesAskAboutGroupsThatAreHere(String kind) {
-        String body = "{" + to() + ",'group':7,'requests':[]}";
+    void rejectsANodeRequestForAGroupThatIsNotHosted(String kind) {
+        String body = "{" + recipientFields() + ",'group':7,'requests':[]}";
 
         assertThat(api.post("/v1/acceptor/" + kind, body)
                         .expect(ProblemType.INVALID_REQUEST)
@@ -304,19 +304,19 @@ class AcceptorApiTest {
     }
 
     @Test
-    void reportsOfOtherNodesReachTheLeader() {
+    void passesVoteReportsFromOtherNodesToTheLeader() {
         TransactionId id = group.issuePaxos();
         String report = vote(id, "a").replace("'branch':'a'", "'prepared':['a']");
 
-        ask("reports", report).expect(204);
+        sendAsNode("reports", report).expect(204);
 
-        assertThat(told).extracting(AcceptorReply.VotesAccepted::transaction).containsExactly(id);
-        ask("reports", report.replace("['a']", "['c']")).expect(ProblemType.INVALID_REQUEST);
+        assertThat(notifications).extracting(AcceptorReply.VotesAccepted::transaction).containsExactly(id);
+        sendAsNode("reports", report.replace("['a']", "['c']")).expect(ProblemType.INVALID_REQUEST);
     }
 
-    /** During an upgrade, nodes of two versions talk. */
+    /** Nodes of two versions exchange these responses during an upgrade. */
     @Test
-    void repliesToNodesStayByteForByte() {
+    void responsesToOtherNodesKeepTheirExactWireFormat() {
         TransactionId voted = group.issuePaxos();
         TransactionId aborted = group.issuePaxos();
         String participants =
@@ -340,29 +340,29 @@ class AcceptorApiTest {
         assertReplies("promises", promise(aborted, 5), "{'type':'PROMISED','registrar':{'ballot':4},'branches':{}}");
         assertReplies(
                 "unlearned", "{'after':'" + voted + "','limit':1}", "{'type':'UNLEARNED','held':['" + aborted + "']}");
-        // Of another incarnation, so that the other tests go on.
+        // Seal another incarnation, so that the other tests are not affected.
         String seal = "{'ballot':5,'incarnation':'00000000000000cd','fromTerm':1,'term':9,'sequence':9,'leaderTerm':9}";
         assertReplies("seals", seal, "{'type':'SEALED','held':[]}");
         assertReplies("seals", seal.replace("'ballot':5", "'ballot':4"), "{'type':'SEAL_REFUSED','promised':5}");
     }
 
     private void assertReplies(String kind, String request, String reply) {
-        assertThat(ask(kind, request).expect(200).response().body())
+        assertThat(sendAsNode(kind, request).expect(200).response().body())
                 .isEqualTo(("{'replies':[" + reply + "]}").replace('\'', '"'));
     }
 
     @Test
-    void tellsWhoItIs() {
+    void identityRouteReturnsTheNodeAndItsAcceptorIncarnation() {
         Api.Reply reply = api.get("/v1/acceptor").expect(200);
 
         assertThat(reply.response().body())
                 .isEqualTo(
-                        ("{'node':'n1','groups':[{'group':0,'replica':'n1'," + to().replaceFirst("'acceptor':'n1',", "")
+                        ("{'node':'n1','groups':[{'group':0,'replica':'n1'," + recipientFields().replaceFirst("'acceptor':'n1',", "")
                                         + ",'holders':[],'known':[],'lowDisk':null}]}")
                                 .replace('\'', '"'));
 
         assertThat(reply.text("/node")).isEqualTo("n1");
-        assertThat(to()).contains(reply.text("/groups/0/incarnation"));
+        assertThat(recipientFields()).contains(reply.text("/groups/0/incarnation"));
         assertThat(reply.body().at("/groups/0/known")).isEmpty();
     }
 }

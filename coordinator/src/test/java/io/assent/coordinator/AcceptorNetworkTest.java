@@ -40,14 +40,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Two nodes ask each other's acceptors over HTTP; the log below each of them is played. */
+/** Tests HTTP requests between the acceptors of two nodes, each of which has a fake log. */
 @Tag("Q1")
 @Tag("Q2")
 @SystemTest
 class AcceptorNetworkTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
-    private static final Registered J =
+    private static final Registered PARTICIPANTS =
             new Registered(List.of(new Address("a", "http://a"), new Address("b", "http://b")));
 
     @TempDir
@@ -95,7 +95,7 @@ class AcceptorNetworkTest {
         return nodes.get(number - 1).getBean(AcceptorsByGroup.class).of(0);
     }
 
-    private void openOn(int number) {
+    private void openAcceptorOn(int number) {
         OwnAcceptors own = nodes.get(number - 1).getBean(OwnAcceptors.class);
         own.refuseWhatIsLost();
         own.start();
@@ -112,33 +112,33 @@ class AcceptorNetworkTest {
         try {
             return future.get(30, TimeUnit.SECONDS);
         } catch (Exception e) {
-            throw new AssertionError("No answer", e);
+            throw new AssertionError("No response", e);
         }
     }
 
     private static Proposal proposal() {
-        return new Proposal(J, new TreeMap<>(Map.of("a", BranchValue.PREPARED, "b", BranchValue.ABORTED)));
+        return new Proposal(PARTICIPANTS, new TreeMap<>(Map.of("a", BranchValue.PREPARED, "b", BranchValue.ABORTED)));
     }
 
     @Test
-    void aListIsDiscoveredOnceEveryReplicaHasSaidWhoItIs() {
+    void discoversTheAcceptorListOnlyOnceEveryAcceptorIsOpen() {
         assertThat(get(acceptors(1).discover())).isEmpty();
-        openOn(1);
-        assertThat(get(acceptors(1).discover())).as("the other one is not open").isEmpty();
-        openOn(2);
+        openAcceptorOn(1);
+        assertThat(get(acceptors(1).discover())).as("n2's acceptor is not open").isEmpty();
+        openAcceptorOn(2);
 
         AcceptorList found = get(acceptors(1).discover()).orElseThrow();
 
         assertThat(found.acceptors()).containsExactlyInAnyOrder(acceptorOf(1), acceptorOf(2));
         assertThat(get(acceptors(2).discover()))
-                .as("one order, that of the layout")
+                .as("both nodes list the acceptors in layout order")
                 .contains(found);
     }
 
     @Test
-    void aListIsNotDiscoveredWhileAReplicaIsSilent() {
-        openOn(1);
-        openOn(2);
+    void discoversNoAcceptorListWhileAReplicaIsDown() {
+        openAcceptorOn(1);
+        openAcceptorOn(2);
         nodes.get(1).close();
 
         assertThat(get(acceptors(1).discover())).isEmpty();
@@ -151,15 +151,15 @@ class AcceptorNetworkTest {
     }
 
     @Test
-    void everyQuestionGetsTheAnswerOfTheCore() {
-        openOn(1);
-        openOn(2);
+    void localAndRemoteAcceptorsRespondAlikeToEachRequestType() {
+        openAcceptorOn(1);
+        openAcceptorOn(2);
         TransactionId id = group(1).issuePaxos();
         TransactionId other = group(1).issuePaxos();
         for (int to = 1; to <= 2; to++) {
             AcceptorList.Entry entry = acceptorOf(to);
-            assertThat(ask(entry, new AcceptorRequest.VoteBundle(id, J, List.of("a"))))
-                    .isEqualTo(new AcceptorReply.VotesAccepted(id, J, List.of("a")));
+            assertThat(ask(entry, new AcceptorRequest.VoteBundle(id, PARTICIPANTS, List.of("a"))))
+                    .isEqualTo(new AcceptorReply.VotesAccepted(id, PARTICIPANTS, List.of("a")));
             assertThat(ask(entry, new AcceptorRequest.Phase1a(id, new Ballot(4))))
                     .isInstanceOfSatisfying(AcceptorReply.Phase1b.class, promise -> {
                         assertThat(promise.ballot()).isEqualTo(new Ballot(4));
@@ -194,9 +194,9 @@ class AcceptorNetworkTest {
     }
 
     @Test
-    void anotherIncarnationIsToldThatItIsNotMeant_Q1() {
-        openOn(1);
-        openOn(2);
+    void rejectsARequestForAnotherIncarnationAsMisaddressed_Q1() {
+        openAcceptorOn(1);
+        openAcceptorOn(2);
         AcceptorRequest request = new AcceptorRequest.Phase1a(group(1).issuePaxos(), new Ballot(3));
         for (int to = 1; to <= 2; to++) {
             AcceptorList.Entry entry = acceptorOf(to);
@@ -208,9 +208,9 @@ class AcceptorNetworkTest {
     }
 
     @Test
-    void roundsAreTakenOfTheOwnAcceptorOnly() {
-        openOn(1);
-        openOn(2);
+    void reservesBallotRoundsOnlyAtTheLocalAcceptor() {
+        openAcceptorOn(1);
+        openAcceptorOn(2);
         AcceptorRequest rounds = new AcceptorRequest.TakeRounds(1, 1);
 
         assertThat(ask(acceptorOf(1), rounds)).isEqualTo(new AcceptorReply.RoundsTaken(1, 1));
@@ -218,34 +218,34 @@ class AcceptorNetworkTest {
     }
 
     @Test
-    void manyQuestionsAtOnceAreAllAnswered() {
-        openOn(1);
-        openOn(2);
+    void eachOfManyConcurrentRequestsGetsItsOwnResponse() {
+        openAcceptorOn(1);
+        openAcceptorOn(2);
         AcceptorList.Entry to = acceptorOf(2);
         List<TransactionId> ids = new ArrayList<>();
         List<CompletableFuture<AcceptorReply>> replies = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
             TransactionId id = group(1).issuePaxos();
             ids.add(id);
-            replies.add(acceptors(1).ask(to, new AcceptorRequest.VoteBundle(id, J, List.of("a", "b"))));
+            replies.add(acceptors(1).ask(to, new AcceptorRequest.VoteBundle(id, PARTICIPANTS, List.of("a", "b"))));
         }
 
         for (int i = 0; i < ids.size(); i++) {
             assertThat(get(replies.get(i)))
-                    .isEqualTo(new AcceptorReply.VotesAccepted(ids.get(i), J, List.of("a", "b")));
+                    .isEqualTo(new AcceptorReply.VotesAccepted(ids.get(i), PARTICIPANTS, List.of("a", "b")));
         }
     }
 
     @Test
-    void aVoteBroughtToAnyNodeReachesTheLeadersListener() {
-        openOn(1);
-        openOn(2);
-        group(2).isLedBy("n1");
-        Queue<AcceptorReply.VotesAccepted> told = new ConcurrentLinkedQueue<>();
+    void voteSentToAFollowerIsReportedToTheLeader() {
+        openAcceptorOn(1);
+        openAcceptorOn(2);
+        group(2).followLeader("n1");
+        Queue<AcceptorReply.VotesAccepted> notifications = new ConcurrentLinkedQueue<>();
         Queue<AcceptorId> by = new ConcurrentLinkedQueue<>();
         acceptors(1).listen((acceptor, votes) -> {
             by.add(acceptor);
-            told.add(votes);
+            notifications.add(votes);
         });
         TransactionId id = group(1).issuePaxos();
         AcceptorList.Entry to = acceptorOf(2);
@@ -260,22 +260,22 @@ class AcceptorNetworkTest {
                         "Bearer " + SECRET)
                 .expect(200);
 
-        await().atMost(Duration.ofMinutes(1)).until(() -> !told.isEmpty());
-        assertThat(told).containsExactly(new AcceptorReply.VotesAccepted(id, J, List.of("b")));
+        await().atMost(Duration.ofMinutes(1)).until(() -> !notifications.isEmpty());
+        assertThat(notifications).containsExactly(new AcceptorReply.VotesAccepted(id, PARTICIPANTS, List.of("b")));
         assertThat(by).containsExactly(to.id());
     }
 
     @Test
-    void aReplicaWhoseStorageAnotherNodeKnowsDoesNotStartWithoutIt_Q1() {
-        openOn(1);
+    void startupFailsIfAcceptorStorageKnownToAnotherNodeIsMissing_Q1() {
+        openAcceptorOn(1);
         AcceptorId lost = new AcceptorId("n2", 0xab);
         group(1).apply(
                         new LogRecord.Acceptors(
                                 new AcceptorList(List.of(new AcceptorList.Entry(lost, "http://127.0.0.1:1")))),
                         FakeGroup.TERM);
-        group(2).isReplaying();
+        group(2).startReplay();
 
-        assertThatThrownBy(() -> openOn(2))
+        assertThatThrownBy(() -> openAcceptorOn(2))
                 .isInstanceOfSatisfying(
                         StartupRefusedException.class,
                         refused -> assertThat(refused.action()).contains("assent.cluster.join"))

@@ -25,12 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
-/** The acceptors of three real nodes: they find each other, and one that lost its storage does not come back (Q1). */
+/**
+ * Tests that the acceptors of three real nodes discover each other, and that a node cannot restart after losing its
+ * storage (Q1).
+ */
 @Tag("Q1")
 @SystemTest
 class AcceptorsIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     private Path directory;
@@ -53,7 +56,7 @@ class AcceptorsIT {
     }
 
     private AcceptorList discovered(int by) {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .until(() -> acceptors(by).discover().join(), Optional::isPresent)
                 .orElseThrow();
     }
@@ -64,20 +67,20 @@ class AcceptorsIT {
                 .toList();
     }
 
-    /** The leader has its log name the acceptors before the first transaction of its term is born (Q2). */
+    /** The leader logs the list of acceptors before it begins the first transaction of its term (Q2). */
     private void beginUnderPaxosCommit() {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> nodes.api(1)
                                 .post("/v1/transactions", "{'protocol':'PAXOS_COMMIT'}")
                                 .status()
                         == 201);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> logs().stream()
                         .noneMatch(log -> log.state().acceptors().all().isEmpty()));
     }
 
     @Test
-    void everyNodeFindsTheSameAcceptorsAndALostOneIsNotFoundedAnew_Q1() throws IOException {
+    void nodesDiscoverTheSameAcceptorsAndCannotRestartWithoutAcceptorStorage_Q1() throws IOException {
         AcceptorList found = discovered(1);
         assertThat(found.size()).isEqualTo(3);
         assertThat(discovered(2)).isEqualTo(found);
@@ -96,7 +99,7 @@ class AcceptorsIT {
                 .hasMessageContaining(String.valueOf(third))
                 .hasMessageContaining("its data is missing");
 
-        // What the refused start had opened is closed again: with its storage the node comes back as the same.
+        // The failed start has released its resources. With its storage, the node restarts as the same acceptor.
         if (Files.exists(storage)) {
             Files.delete(storage.resolve("lock"));
             Files.delete(storage);
@@ -106,10 +109,10 @@ class AcceptorsIT {
         assertThat(discovered(3)).isEqualTo(found);
     }
 
-    /** Its log would vote in terms in which it has voted, and acknowledge what it forgets. */
+    /** The node could otherwise vote twice in a term, and would lack entries that it has acknowledged. */
     @Test
-    void aNodeThatLostEverythingTakesNoPartInItsGroup_Q1() throws IOException {
-        await().atMost(PATIENCE)
+    void nodeThatLostItsDataDirectoryFailsToStart_Q1() throws IOException {
+        await().atMost(TIMEOUT)
                 .until(() ->
                         logs().stream().allMatch(log -> log.state().holders().contains("n3")));
         nodes.stop(3);

@@ -17,7 +17,7 @@ import java.util.stream.StreamSupport;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A client written from the document alone. */
+/** A plain HTTP client for a coordinator's REST API, independent of the SDK. */
 final class Api {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -34,7 +34,7 @@ final class Api {
         return url;
     }
 
-    /** An answer. */
+    /** An HTTP response, with assertions on its status and body. */
     record Reply(HttpResponse<String> response) {
 
         int status() {
@@ -54,14 +54,14 @@ final class Api {
             return this;
         }
 
-        /** Checks everything that every problem must have. */
+        /** Asserts that the response is a complete problem detail of the given type. */
         Reply expect(ProblemType type) {
             expect(type.status());
             assertThat(header("Content-Type")).contains("application/problem+json");
             assertThat(body().path("type").asString()).isEqualTo(type.urn());
             assertThat(body().path("title").asString()).isEqualTo(type.title());
             assertThat(body().path("status").asInt()).isEqualTo(type.status());
-            assertThat(body().path("detail").asString()).as("what to do next").endsWith(".");
+            assertThat(body().path("detail").asString()).as("problem detail").endsWith(".");
             assertThat(body().path("instance").asString())
                     .isEqualTo(response.request().uri().getPath());
             if (type.status() == 429 || type.status() == 503) {
@@ -70,7 +70,7 @@ final class Api {
             return this;
         }
 
-        /** The fields that a problem names. */
+        /** Returns the invalid fields that a problem detail lists. */
         List<String> fields() {
             return StreamSupport.stream(body().path("errors").spliterator(), false)
                     .map(error -> error.path("field").asString())
@@ -86,7 +86,7 @@ final class Api {
         return send(HttpRequest.newBuilder().GET(), path, headers);
     }
 
-    /** A POST of JSON; single quotes stand for double ones; an empty text means no body. */
+    /** Posts JSON, in which single quotes stand for double quotes. An empty string sends no body. */
     Reply post(String path, String json, String... headers) {
         HttpRequest.Builder builder = json.isEmpty()
                 ? HttpRequest.newBuilder().POST(BodyPublishers.noBody())
@@ -116,7 +116,7 @@ final class Api {
         try {
             return new Reply(client.send(builder.build(), BodyHandlers.ofString()));
         } catch (IOException e) {
-            throw new AssertionError("No answer from " + url + path, e);
+            throw new AssertionError("No response from " + url + path, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("Interrupted", e);

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.web.server.LocalServerPort;
 
-/** The responses of a real coordinator to begin, enlist and read requests. See also {@link DecisionContractIT}. */
+/**
+ * Tests the responses of a real coordinator to begin, enlist and read requests. See also {@link DecisionContractIT}.
+ */
 class ApiContractIT extends SingleNodeFixture {
 
     ApiContractIT(@LocalServerPort int port) {
@@ -23,7 +25,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void beginTellsTheTransactionAndWhereItIs() {
+    void beginReturnsAnActiveTransactionWithLocationAndLeaderHeaders() {
         Api.Reply reply = api.post("/v1/transactions", "{'name':'transfer','labels':{'order':'17'}}")
                 .expect(201);
 
@@ -49,7 +51,7 @@ class ApiContractIT extends SingleNodeFixture {
         api.post("/v1/leases/release", "{'transactions':['" + used + "','" + unused + "']}")
                 .expect(202);
 
-        await().atMost(PATIENCE).until(() -> lookUp(unused).equals("ABORTED"));
+        await().atMost(TIMEOUT).until(() -> lookUp(unused).equals("ABORTED"));
         assertThat(lookUp(used)).isEqualTo("COMMITTED");
         assertThat(api.get("/v1/transactions?name=leased")
                         .expect(200)
@@ -59,14 +61,14 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void anAbortWithTheMessageOfAReleaseIsListed() {
+    void searchListsAnAbortWhoseMessageResemblesALeaseRelease() {
         String id =
                 api.post("/v1/transactions", "{'name':'lookalike'}").expect(201).text("/id");
 
         api.post("/v1/transactions/" + id + "/abort", "{'message':'The transaction was leased but not used'}")
                 .expect(200);
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(api.get("/v1/transactions?name=lookalike")
                                 .expect(200)
                                 .response()
@@ -81,7 +83,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void aKeyBeginsOnce() {
+    void repeatedIdempotencyKeyReturnsTheSameTransactionUnlessTheBodyDiffers() {
         String body = "{'name':'once'}";
         String id = api.post("/v1/transactions", body, "Idempotency-Key", "k1")
                 .expect(201)
@@ -102,7 +104,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void enlistTellsNewFromSame() {
+    void enlistIsIdempotentAndRejectsConflictingInvalidOrLateBranches() {
         String id = begin();
 
         assertThat(api.post(path(id, "branches"), branch("a")).expect(201).text("/state"))
@@ -119,7 +121,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void aTransactionHasNoMoreBranchesThanTheLimit() {
+    void rejectsBranchesAboveTheLimitPerTransaction() {
         String id = begin();
         for (String name : new String[] {"a", "b", "c"}) {
             api.post(path(id, "branches"), branch(name)).expect(201);
@@ -131,7 +133,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void readsAreLabelled() {
+    void readsReturnConsistencyHeadersAndHonorMinIndex() {
         String id = begin();
 
         for (String level : new String[] {"linearizable", "bounded", "local"}) {
@@ -148,7 +150,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void idsOfOthersAreToldApart() {
+    void distinguishesMalformedAndForgedIdsFromIdsOfAnotherIncarnation() {
         TransactionId known = TransactionId.parse(begin());
         TransactionId.Birth later =
                 new TransactionId.Birth(0, known.incarnation(), known.birthTerm(), known.sequence() + 1);
@@ -164,7 +166,7 @@ class ApiContractIT extends SingleNodeFixture {
 
         Api.Reply reply = api.post(
                         "/v1/outcomes/lookup",
-                        "{'branches':[" + asked("x") + "," + asked(forged) + "," + asked(restored) + "," + asked(known)
+                        "{'branches':[" + lookupItem("x") + "," + lookupItem(forged) + "," + lookupItem(restored) + "," + lookupItem(known)
                                 + "]}")
                 .expect(200);
         assertThat(IntStream.range(0, 4)
@@ -173,12 +175,12 @@ class ApiContractIT extends SingleNodeFixture {
                 .isEqualTo("PENDING ABORTED EXPIRED PENDING");
     }
 
-    private static String asked(Object id) {
+    private static String lookupItem(Object id) {
         return "{'transaction':'" + id + "','branch':'a'}";
     }
 
     @Test
-    void lookUpAnswersPerBranch() {
+    void lookupReturnsCommittedOnlyForMembersOfACommittedTransaction() {
         String committed = begin();
         commit(committed, branch("a"), branch("b")).expect(200);
         String aborted = begin();
@@ -186,8 +188,8 @@ class ApiContractIT extends SingleNodeFixture {
 
         Api.Reply reply = api.post(
                         "/v1/outcomes/lookup",
-                        "{'branches':[" + asked(aborted) + "," + asked(committed) + ","
-                                + asked(committed).replace("'a'", "'stranger'") + "]}")
+                        "{'branches':[" + lookupItem(aborted) + "," + lookupItem(committed) + ","
+                                + lookupItem(committed).replace("'a'", "'stranger'") + "]}")
                 .expect(200);
 
         assertThat(reply.text("/outcomes/0/outcome")).isEqualTo("ABORTED");
@@ -196,7 +198,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void wrongRequestsChangeNothing() {
+    void rejectsInvalidRequestsAndLeavesTheTransactionActive() {
         String id = begin();
 
         api.post("/v1/transactions", "{'unknown':1}").expect(ProblemType.INVALID_REQUEST);
@@ -208,7 +210,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void operatorsSeeClusterSlotsHealthAndMetrics() {
+    void servesClusterStatusSlotsHealthAndMetrics() {
         commit(begin(), branch("a")).expect(200);
 
         Api.Reply cluster = api.get("/v1/cluster").expect(200);
@@ -224,7 +226,7 @@ class ApiContractIT extends SingleNodeFixture {
         api.get("/actuator/health/liveness").expect(200);
         api.get("/actuator/health/cluster").expect(200);
         api.get("/v3/api-docs").expect(200);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(api.get("/actuator/prometheus")
                                 .expect(200)
                                 .response()
@@ -242,10 +244,10 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void tooManyOpenTransactionsAreRefusedUntilSomeEnd() {
+    void rejectsBeginAtTheLimitOfOpenTransactionsUntilSomeFinish() {
         List<String> begun = new ArrayList<>();
         Api.Reply last = api.post("/v1/transactions", "{'timeout':'PT10M'}");
-        for (int i = 0; i < OPEN && last.status() == 201; i++) {
+        for (int i = 0; i < MAX_OPEN && last.status() == 201; i++) {
             begun.add(last.text("/id"));
             last = api.post("/v1/transactions", "{'timeout':'PT10M'}");
         }

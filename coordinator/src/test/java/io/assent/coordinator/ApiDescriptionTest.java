@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** What makes a client good that is generated from {@code /v3/api-docs}. */
+/** Tests that the OpenAPI document at {@code /v3/api-docs} is suitable for generating clients. */
 @ApiTest
 class ApiDescriptionTest {
 
@@ -55,7 +55,7 @@ class ApiDescriptionTest {
         return document.path("components").path("schemas").path(name);
     }
 
-    private List<String> words(String schema, String field) {
+    private List<String> enumValues(String schema, String field) {
         String type = schema(schema).at("/properties/" + field + "/$ref").asString();
         assertThat(type).as(schema + "." + field).startsWith(SCHEMAS);
         return texts(schema(type.substring(SCHEMAS.length())).path("enum"));
@@ -69,7 +69,7 @@ class ApiDescriptionTest {
         return Arrays.stream(constants).map(Enum::name).toList();
     }
 
-    /** The words of a package that shows no other its types. */
+    /** Returns the constant names of a package-private enum. */
     private static List<String> namesIn(String type) {
         try {
             return names(
@@ -80,7 +80,7 @@ class ApiDescriptionTest {
     }
 
     @Test
-    void eachOperationHasANameThatSaysWhatItDoes() {
+    void everyOperationHasItsExpectedOperationId() {
         assertThat(operations())
                 .containsOnlyKeys(
                         "beginTransaction",
@@ -113,19 +113,19 @@ class ApiDescriptionTest {
     }
 
     @Test
-    void textsWithKnownWordsAreEnumerations() {
-        assertThat(words("TransactionView", "protocol")).isEqualTo(names(Protocol.values()));
-        assertThat(words("TransactionView", "outcome")).isEqualTo(names(Outcome.values()));
-        assertThat(words("TransactionView", "state")).contains("ACTIVE", "COMMITTED", "PENDING");
-        assertThat(words("BranchView", "vote")).isEqualTo(names(Vote.values()));
-        assertThat(words("BranchView", "state")).contains("PREPARED");
-        assertThat(words("ReasonView", "code")).contains("VOTE_NO");
-        assertThat(words("EventView", "type")).contains("BEGUN", "RESOLVED");
-        assertThat(words("AttentionView", "code")).isEqualTo(namesIn("search.Attention$Code"));
-        assertThat(words("ParticipantsEndpoint", "state")).hasSameElementsAs(namesIn("search.EndpointState"));
-        assertThat(words("LookupAnswerItem", "outcome")).containsExactly("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
-        assertThat(words("LayoutNode", "state")).containsExactly("ACTIVE", "DRAINING", "DRAINED", "REMOVING");
-        assertThat(words("ProblemView", "type"))
+    void fieldsWithFixedValuesAreDescribedAsEnums() {
+        assertThat(enumValues("TransactionView", "protocol")).isEqualTo(names(Protocol.values()));
+        assertThat(enumValues("TransactionView", "outcome")).isEqualTo(names(Outcome.values()));
+        assertThat(enumValues("TransactionView", "state")).contains("ACTIVE", "COMMITTED", "PENDING");
+        assertThat(enumValues("BranchView", "vote")).isEqualTo(names(Vote.values()));
+        assertThat(enumValues("BranchView", "state")).contains("PREPARED");
+        assertThat(enumValues("ReasonView", "code")).contains("VOTE_NO");
+        assertThat(enumValues("EventView", "type")).contains("BEGUN", "RESOLVED");
+        assertThat(enumValues("AttentionView", "code")).isEqualTo(namesIn("search.Attention$Code"));
+        assertThat(enumValues("ParticipantsEndpoint", "state")).hasSameElementsAs(namesIn("search.EndpointState"));
+        assertThat(enumValues("LookupAnswerItem", "outcome")).containsExactly("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
+        assertThat(enumValues("LayoutNode", "state")).containsExactly("ACTIVE", "DRAINING", "DRAINED", "REMOVING");
+        assertThat(enumValues("ProblemView", "type"))
                 .contains("about:blank")
                 .containsAll(Arrays.stream(ProblemType.values())
                         .map(ProblemType::urn)
@@ -137,7 +137,7 @@ class ApiDescriptionTest {
     }
 
     @Test
-    void saysWhatIsAlwaysThereAndWhatMustBe() {
+    void marksMandatoryFieldsAndRequestBodiesAsRequired() {
         assertThat(texts(schema("TransactionView").path("required")))
                 .containsExactlyInAnyOrder("id", "protocol", "state", "heuristics", "branches", "group", "term");
         assertThat(texts(schema("BranchRequest").path("required")))
@@ -160,9 +160,9 @@ class ApiDescriptionTest {
                 .contains("transaction");
     }
 
-    /** Several records have an Item: described as one, each would have the fields of the others. */
+    /** Several records have a nested type named Item. A shared schema would mix their fields. */
     @Test
-    void nestedTypesAreToldApart() {
+    void nestedTypesWithTheSameNameHaveSeparateSchemas() {
         assertThat(schema("LookupRequestItem").path("properties").propertyNames())
                 .containsExactlyInAnyOrder("transaction", "branch");
         assertThat(schema("BatchRequestItem").path("properties").propertyNames())
@@ -170,11 +170,11 @@ class ApiDescriptionTest {
         assertThat(schema("Item").isMissingNode()).isTrue();
     }
 
-    /** What is shown to be copied is taken: an example may name what there is not, but is never a wrong request. */
+    /** Users copy the examples. An example may refer to an unknown transaction, but must be a valid request. */
     @Test
-    void theExampleOfEachRequestIsOne() {
+    void everyExampleRequestBodyPassesValidation() {
         // Without a response from the leader, each valid request would wait until it times out.
-        group.answers(LeaderAnswer.Plain.LEADER_CHANGED);
+        group.respondWith(LeaderAnswer.Plain.LEADER_CHANGED);
         document.path("paths").forEachEntry((path, methods) -> {
             JsonNode body = methods.path("post").path("requestBody");
             if (!body.isMissingNode()) {
@@ -190,7 +190,7 @@ class ApiDescriptionTest {
     }
 
     @Test
-    void everyReferenceLeadsToAType() {
+    void everySchemaReferenceResolvesAndInternalTypesAreOmitted() {
         Set<String> names =
                 Set.copyOf(document.path("components").path("schemas").propertyNames());
         assertThat(document.findValuesAsString("$ref"))

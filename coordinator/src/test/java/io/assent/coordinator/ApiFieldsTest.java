@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the description of the API says of fields is what the Javadoc of its records says. With {@code -Dassent.docs=write}
- * the file is written anew.
+ * Tests that the field descriptions of the OpenAPI document match the Javadoc of the API records. Run it with
+ * {@code -Dassent.docs=write} to regenerate the file.
  */
 class ApiFieldsTest {
 
@@ -31,7 +31,7 @@ class ApiFieldsTest {
     private static final Pattern TAG = Pattern.compile("\\{@\\w+ (?:[a-z]\\w*\\.)*#?([^}]+)}");
 
     @Test
-    void theFileSaysWhatTheRecordsSay() throws IOException {
+    void fieldDescriptionsMatchTheJavadocOfTheApiRecords() throws IOException {
         String text = text();
         if ("write".equals(System.getProperty("assent.docs"))) {
             Files.writeString(FILE, text);

@@ -10,8 +10,8 @@ import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
 import org.springframework.test.context.TestConstructor;
 
 /**
- * A test of one node over HTTP; all such tests share the node, but those with settings of their own. A test finds the
- * {@link Api} and the {@link FakeGroup} behind it in its constructor, and the group afresh in each method.
+ * Marks a test that calls a {@link FakeCoordinator} over HTTP. Test classes share the node unless they set their own
+ * properties. The constructor can take the {@link Api} and the {@link FakeGroup}, which is reset before each test.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
@@ -19,6 +19,6 @@ import org.springframework.test.context.TestConstructor;
         classes = FakeCoordinator.class,
         webEnvironment = WebEnvironment.RANDOM_PORT,
         properties = {"assent.cluster.hold=100ms", "assent.limits.wait-default=2s"})
-@ExtendWith(FreshGroup.class)
+@ExtendWith(ResetFakesExtension.class)
 @TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
 @interface ApiTest {}

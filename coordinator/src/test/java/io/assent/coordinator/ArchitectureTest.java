@@ -10,6 +10,7 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
+/** Tests that each package of the coordinator depends only on the packages that it is allowed to use. */
 @AnalyzeClasses(packages = "io.assent.coordinator")
 class ArchitectureTest {
 
@@ -31,18 +32,18 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule ONLY_LOG_SEES_RATIS = noClasses()
+    static final ArchRule ONLY_THE_RAFT_PACKAGE_USES_RATIS = noClasses()
             .that(not(resideInAPackage("io.assent.coordinator.raft..")))
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.ratis..")
             .allowEmptyShould(true)
-            .because("the replicated log can be replaced only as long as one package knows whose it is");
+            .because("the Raft library stays replaceable only while a single package uses it");
 
     @ArchTest
-    static final ArchRule LEADER_KNOWS_ITS_PORTS_ONLY = HouseRules.arrow(
+    static final ArchRule LEADER_USES_ONLY_PROTOCOL_PACKAGES = HouseRules.arrow(
             LEADER + "..",
-            "nothing calls up: log, delivery, and a protocol that needs more than these, come in through ports",
+            "the leader reaches the log, delivery and further protocols only through ports",
             IDS,
             MESSAGE,
             STATE,
@@ -52,11 +53,11 @@ class ArchitectureTest {
             "io.assent.protocol.threephase");
 
     @ArchTest
-    static final ArchRule LOG_IS_AN_ADAPTER = HouseRules.arrow(
+    static final ArchRule RAFT_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.raft..", "the log serves the runtime's port", PROTOCOL, LEADER, NODE, STORE);
 
     @ArchTest
-    static final ArchRule STORE_KNOWS_ONLY_THE_STATE =
+    static final ArchRule STORE_USES_ONLY_ALLOWED_PACKAGES =
             HouseRules.arrow(STORE, "the store implements an interface of the replicated state", IDS, STATE, NODE);
 
     @ArchTest
@@ -68,7 +69,7 @@ class ArchitectureTest {
             .because("a call into a closed database crashes the JVM, which only the store guards against");
 
     @ArchTest
-    static final ArchRule DELIVERY_IS_AN_ADAPTER = HouseRules.arrow(
+    static final ArchRule DELIVERY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.delivery..",
             "delivery carries messages and decides nothing",
             IDS,
@@ -77,7 +78,7 @@ class ArchitectureTest {
             SECURITY);
 
     @ArchTest
-    static final ArchRule PAXOS_COMMIT_SERVES_THE_LEADER = HouseRules.arrow(
+    static final ArchRule PAXOS_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             PAXOS,
             "the leader drives it like any protocol; it does not know how acceptors are reached",
             IDS,
@@ -87,7 +88,7 @@ class ArchitectureTest {
             LEADER);
 
     @ArchTest
-    static final ArchRule ACCEPTORS_STORAGE_IS_ITS_OWN_SERVICE = HouseRules.arrow(
+    static final ArchRule ACCEPTOR_STORAGE_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.paxos.storage..",
             "an acceptor of Paxos Commit must work while its node's groups do not",
             IDS,
@@ -96,9 +97,9 @@ class ArchitectureTest {
             NODE);
 
     @ArchTest
-    static final ArchRule ACCEPTORS_NETWORK_IS_AN_ADAPTER = HouseRules.arrow(
+    static final ArchRule ACCEPTOR_NETWORK_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.paxos.network..",
-            "it carries questions and answers between acceptors and who asks them, and judges neither",
+            "it transports acceptor requests and responses without interpreting them",
             IDS,
             MESSAGE,
             API,
@@ -112,9 +113,9 @@ class ArchitectureTest {
             NODE);
 
     @ArchTest
-    static final ArchRule MEMBERSHIP_ASKS = HouseRules.arrow(
+    static final ArchRule MEMBERSHIP_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.membership..",
-            "it asks groups as a whole to change their members or their leader, and for copies; the log does that",
+            "it requests membership changes, leader transfers and backups, which the log executes",
             CATALOG,
             IDS,
             API,
@@ -126,7 +127,7 @@ class ArchitectureTest {
             NODE);
 
     @ArchTest
-    static final ArchRule ROUTING_STEERS_GROUPS = HouseRules.arrow(
+    static final ArchRule ROUTING_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             ROUTING + "..",
             "nodes, groups and slots are known by name, not by transaction",
             IDS,
@@ -136,7 +137,7 @@ class ArchitectureTest {
             LEADER);
 
     @ArchTest
-    static final ArchRule CATALOG_EXECUTES_THE_PLAN = HouseRules.arrow(
+    static final ArchRule CATALOG_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             CATALOG + "..",
             "it executes the planner's steps, and reaches the logs only through ports",
             IDS,
@@ -150,9 +151,9 @@ class ArchitectureTest {
             NODE);
 
     @ArchTest
-    static final ArchRule REST_IS_THE_SURFACE = HouseRules.arrow(
+    static final ArchRule REST_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.rest..",
-            "controllers ask the runtime and never decide; the JSON of all answers is set here, those to votes too",
+            "controllers delegate decisions to the runtime, and define the JSON of all responses",
             IDS,
             MESSAGE,
             API,
@@ -162,9 +163,9 @@ class ArchitectureTest {
             SECURITY);
 
     @ArchTest
-    static final ArchRule SEARCH_READS = HouseRules.arrow(
+    static final ArchRule SEARCH_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.search..",
-            "it looks at transactions and asks other nodes; nothing that is at work depends on being found",
+            "it only reads transactions and queries other nodes",
             IDS,
             API,
             STATE,
@@ -174,9 +175,9 @@ class ArchitectureTest {
             "io.assent.coordinator.rest");
 
     @ArchTest
-    static final ArchRule HISTORY_LISTENS = HouseRules.arrow(
+    static final ArchRule HISTORY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.history..",
-            "it is told what happened, and nothing that is at work waits for it or believes it",
+            "it only records events, and no transaction waits for it or relies on it",
             IDS,
             API,
             STATE,
@@ -185,11 +186,11 @@ class ArchitectureTest {
             "io.assent.coordinator.rest");
 
     @ArchTest
-    static final ArchRule CONSOLE_IS_FILES = HouseRules.arrow(
-            "io.assent.coordinator.console..", "it learns what it shows as everybody does, over the API");
+    static final ArchRule CONSOLE_USES_NO_OTHER_PACKAGE = HouseRules.arrow(
+            "io.assent.coordinator.console..", "the console gets its data from the REST API");
 
     @ArchTest
-    static final ArchRule ACTIVITY_READS_METERS = HouseRules.arrow(
+    static final ArchRule ACTIVITY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.activity..",
             "it samples meters and adds nothing to the commit path",
             API,
@@ -197,7 +198,7 @@ class ArchitectureTest {
             "io.assent.coordinator.operations");
 
     @ArchTest
-    static final ArchRule OPERATIONS_READ = HouseRules.arrow(
+    static final ArchRule OPERATIONS_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.operations..",
             "it sees the runtime's read side; no protocol role depends on being watched",
             IDS,
@@ -206,7 +207,7 @@ class ArchitectureTest {
             "io.assent.protocol.coordinator");
 
     @ArchTest
-    static final ArchRule CAPACITY_SERVES_THE_LEADER = HouseRules.arrow(
+    static final ArchRule CAPACITY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.capacity..",
             "it measures the heap and the disks, and the leader reads the result through a port",
             STATE,
@@ -216,10 +217,10 @@ class ArchitectureTest {
             "io.assent.coordinator.paxos.network");
 
     @ArchTest
-    static final ArchRule SECURITY_JUDGES_ALONE = HouseRules.arrow(
-            SECURITY + "..", "whoever calls or is called may ask it, because it needs none of them", IDS, API, NODE);
+    static final ArchRule SECURITY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            SECURITY + "..", "both inbound and outbound code depend on it", IDS, API, NODE);
 
     @ArchTest
-    static final ArchRule A_NODE_STANDS_ON_NOTHING =
-            HouseRules.arrow(NODE + "..", "whatever has files or can fail needs it, and so it needs nothing of theirs");
+    static final ArchRule NODE_USES_NO_OTHER_PACKAGE =
+            HouseRules.arrow(NODE + "..", "every package that stores files or can fail depends on it");
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
 
-/** Backing a group up, and choosing its leader. */
+/** Tests the routes that back up a group and transfer its leadership. */
 @ApiTest
 class BackupTest {
 
@@ -21,7 +21,7 @@ class BackupTest {
     }
 
     @Test
-    void aBackupHoldsAllThatTheLeaderHadWhenItWasAsked() {
+    void backupCoversTheLeadersIndexAtTheTimeOfTheRequest() {
         Api.Reply reply = api.post(SNAPSHOT, "").expect(200);
 
         assertThat(reply.response().body()).isEqualTo("group 0 up to " + FakeGroup.INDEX);
@@ -32,7 +32,7 @@ class BackupTest {
     }
 
     @Test
-    void anotherNodeIsToldTheIndexOnly() {
+    void forwardedBackupRequestReturnsOnlyTheLeadersIndex() {
         Api.Reply reply = api.post(SNAPSHOT, "", "Assent-Forwarded", "1").expect(200);
 
         assertThat(reply.header("Assent-Index")).contains(Long.toString(FakeGroup.INDEX));
@@ -40,24 +40,24 @@ class BackupTest {
     }
 
     @Test
-    void aReplicaThatIsBehindIsNotCopied() {
-        group.hasApplied(FakeGroup.INDEX - 1);
+    void rejectsABackupWhileTheReplicaLagsBehindTheLeader() {
+        group.setAppliedIndex(FakeGroup.INDEX - 1);
 
         assertThat(api.post(SNAPSHOT, "").expect(ProblemType.NOT_READY).text("/detail"))
                 .contains("the leader is at index " + FakeGroup.INDEX);
     }
 
     @Test
-    void withoutALeaderNobodyKnowsWhatABackupWouldLack() {
-        group.hasNoLeader();
+    void backupFailsWithNoQuorumWithoutALeader() {
+        group.loseLeader();
 
         api.post(SNAPSHOT, "").expect(ProblemType.NO_QUORUM);
     }
 
     @Test
-    void withoutALeaderANodeGivesWhatItHas() {
-        group.hasNoLeader();
-        group.hasApplied(17);
+    void localBackupReturnsTheAppliedStateWithoutALeader() {
+        group.loseLeader();
+        group.setAppliedIndex(17);
 
         Api.Reply reply = api.post(SNAPSHOT + "?consistency=local", "").expect(200);
 
@@ -65,7 +65,7 @@ class BackupTest {
     }
 
     @Test
-    void refusesAnotherConsistency() {
+    void rejectsABackupWithBoundedConsistency() {
         assertThat(api.post(SNAPSHOT + "?consistency=bounded", "")
                         .expect(ProblemType.INVALID_REQUEST)
                         .fields())
@@ -73,7 +73,7 @@ class BackupTest {
     }
 
     @Test
-    void aGroupThatIsNotThereIsNamed() {
+    void rejectsAnUnknownOrMalformedGroupNumber() {
         for (String path : new String[] {"7/snapshot", "x/snapshot", "7/leader", "-1/leader"}) {
             assertThat(api.post("/v1/cluster/groups/" + path, "")
                             .expect(ProblemType.INVALID_REQUEST)
@@ -83,20 +83,20 @@ class BackupTest {
     }
 
     @Test
-    void theLeaderIsAskedToHandOver() {
+    void leaderRequestStartsATransferToTheGivenNode() {
         api.post(LEADER, "{'node':'n1'}").expect(202);
 
-        assertThat(group.handedOver()).containsExactly("n1");
+        assertThat(group.transferTargets()).containsExactly("n1");
     }
 
     @Test
-    void onlyANodeOfTheGroupCanLeadIt() {
+    void rejectsALeaderTransferToAMissingOrUnknownNode() {
         for (String body : new String[] {"", "{}", "{'node':'n9'}"}) {
             assertThat(api.post(LEADER, body)
                             .expect(ProblemType.INVALID_REQUEST)
                             .fields())
                     .containsExactly("node");
         }
-        assertThat(group.handedOver()).isEmpty();
+        assertThat(group.transferTargets()).isEmpty();
     }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** {@code POST /v1/batch}. */
+/** Tests {@code POST /v1/batch}, which combines begin, commit and abort requests. */
 @ApiTest
 class BatchTest {
 
@@ -35,7 +35,7 @@ class BatchTest {
         this.api = api;
     }
 
-    /** The lines of the answer by the place of their request. */
+    /** Returns the lines of the response by the index of their request. */
     private static Map<Integer, JsonNode> lines(Api.Reply reply) {
         Map<Integer, JsonNode> lines = new TreeMap<>();
         reply.response()
@@ -47,9 +47,9 @@ class BatchTest {
     }
 
     @Test
-    void answersEachRequestAsItWouldBeAlone() {
+    void eachItemGetsTheSameResponseAsASingleRequest() {
         TransactionId id = group.issue();
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
 
         Api.Reply reply = api.post(
@@ -66,19 +66,19 @@ class BatchTest {
         assertThat(lines.get(0).at("/transaction/id").asString()).isEqualTo(id.toString());
         assertThat(lines.get(2).at("/problem/type").asString()).isEqualTo(ProblemType.ALREADY_COMMITTED.urn());
         assertThat(lines.get(3).at("/problem/instance").asString()).isEqualTo("/v1/transactions/nonsense/commit");
-        assertThat(group.asked().stream().map(FakeGroup.Asked::what))
+        assertThat(group.requests().stream().map(FakeGroup.Request::operation))
                 .containsExactlyInAnyOrder("begin", "commit", "abort");
-        assertThat(group.asked().stream()
-                        .map(FakeGroup.Asked::argument)
+        assertThat(group.requests().stream()
+                        .map(FakeGroup.Request::argument)
                         .filter(Group.Begin.class::isInstance)
                         .map(begin -> ((Group.Begin) begin).key()))
                 .containsExactly("k");
     }
 
     @Test
-    void eachRequestWaitsAsLongAsItAsks() {
+    void undecidedCommitItemsReturn202AfterTheirWaitTime() {
         TransactionId id = group.issue();
-        group.shows(FakeGroup.transaction(id, Transaction.State.PREPARING, null));
+        group.putTransaction(FakeGroup.transaction(id, Transaction.State.PREPARING, null));
         String commit = "{'transaction':'" + id + "','commit':{'wait':";
 
         Api.Reply reply = api.post(PATH, "{'requests':[" + commit + "'PT0S'}}," + commit + "'PT0.3S'}}]}");
@@ -86,22 +86,22 @@ class BatchTest {
         assertThat(lines(reply).values().stream()
                         .map(line -> line.path("status").asInt()))
                 .containsExactly(202, 202);
-        assertThat(group.asked()).hasSize(2);
+        assertThat(group.requests()).hasSize(2);
     }
 
     @Test
-    void whatMeetsAChangeOfLeaderIsAskedAgain() {
-        group.answers(LeaderAnswer.Plain.LEADER_CHANGED);
+    void retriesAnItemAfterALeaderChange() {
+        group.respondWith(LeaderAnswer.Plain.LEADER_CHANGED);
 
         JsonNode line = lines(api.post(PATH, begins(1))).get(0);
 
         assertThat(line.at("/problem/type").asString()).isEqualTo(ProblemType.NO_QUORUM.urn());
-        assertThat(group.asked()).hasSizeGreaterThan(1);
+        assertThat(group.requests()).hasSizeGreaterThan(1);
     }
 
     @Test
-    void saysWhenToRepeatWhatFoundNoRoom() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void itemRejectedForOverloadHasARetryAfterValue() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         JsonNode line =
                 lines(api.post(PATH, "{'requests':[{'begin':{}}]}").expect(200)).get(0);
@@ -111,9 +111,9 @@ class BatchTest {
     }
 
     @Test
-    void aRefusalDoesNotTouchTheOthers() {
+    void eachRejectedItemGetsItsOwnProblemDetail() {
         TransactionId id = group.issue();
-        group.answers(new LeaderAnswer.Refused(
+        group.respondWith(new LeaderAnswer.Refused(
                 RequestRefusal.NO_BRANCHES, FakeGroup.transaction(id, Transaction.State.ACTIVE, null)));
 
         Map<Integer, JsonNode> lines = lines(
@@ -138,16 +138,16 @@ class BatchTest {
                 "{'requests':[{'abort':{},'transaction':'x','key':'k'}]}|requests[0].key",
                 "{'requests':[{'begin':{'nane':1}}]}|requests[0].begin.nane"
             })
-    void refusesTheWholeBatchWhenItsFormIsWrong(String body, String fields) {
+    void rejectsTheWholeBatchIfItsStructureIsInvalid(String body, String fields) {
         Api.Reply reply = api.post(PATH, body).expect(ProblemType.INVALID_REQUEST);
 
         assertThat(reply.fields()).isEqualTo(List.of(fields.split(",", -1)));
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void takesAsManyRequestsAsItSays() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void acceptsAtMost256Items() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         assertThat(lines(api.post(PATH, begins(256)).expect(200))).hasSize(256);
         assertThat(api.post(PATH, begins(257)).expect(ProblemType.TOO_LARGE).text("/detail"))

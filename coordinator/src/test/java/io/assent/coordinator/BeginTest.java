@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /v1/transactions}. */
+/** Tests {@code POST /v1/transactions}, which begins a transaction. */
 @ApiTest
 class BeginTest {
 
@@ -37,15 +37,15 @@ class BeginTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        group.answers(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
     }
 
-    private Group.Begin begun() {
-        return (Group.Begin) group.lastAsked().argument();
+    private Group.Begin lastBegin() {
+        return (Group.Begin) group.lastRequest().argument();
     }
 
     @Test
-    void answersCreatedWithLocationAndTheWholeTransaction() {
+    void returns201WithTheLocationAndTheTransaction() {
         Api.Reply reply = api.post(
                         PATH,
                         "{'protocol':'TWO_PHASE','timeout':'PT30S','name':'transfer','initiator':'shop',"
@@ -59,7 +59,7 @@ class BeginTest {
                                 + "'labels':{'order':'17'},'initiator':'shop','branches':[],'group':0,'term':7,"
                                 + "'createdAt':'2026-01-31T12:00:00.123Z','decidedAt':null,'completedAt':null}")
                         .replace('\'', '"'));
-        assertThat(begun())
+        assertThat(lastBegin())
                 .isEqualTo(new Group.Begin(
                         Protocol.TWO_PHASE,
                         30_000,
@@ -70,39 +70,39 @@ class BeginTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{}", "null"})
-    void needsNoField(String body) {
+    void acceptsAnEmptyBodyAndUsesTheDefaultTimeout(String body) {
         api.post(PATH, body).expect(201);
 
-        assertThat(begun().timeoutMillis()).isEqualTo(30_000);
+        assertThat(lastBegin().timeoutMillis()).isEqualTo(30_000);
     }
 
     @Test
-    void answersOkForAKeyThatBeganBefore() {
-        group.answers(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.PREPARING, null), false));
+    void returns200ForARepeatedIdempotencyKey() {
+        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.PREPARING, null), false));
 
         Api.Reply reply = api.post(PATH, "", KEY, "order-17").expect(200);
 
         assertThat(reply.header("Location")).isEmpty();
         assertThat(reply.text("/state")).isEqualTo("PREPARING");
-        assertThat(begun().key()).isEqualTo("order-17");
+        assertThat(lastBegin().key()).isEqualTo("order-17");
     }
 
     @Test
-    void digestsWhatTheBodyMeansAndNotHowItIsWritten() {
+    void requestDigestIgnoresWhitespaceAndFieldOrder() {
         api.post(PATH, "", KEY, "k").expect(201);
-        String nothing = begun().digest();
+        String nothing = lastBegin().digest();
         api.post(PATH, " { } ", KEY, "k").expect(201);
-        assertThat(begun().digest()).isEqualTo(nothing);
+        assertThat(lastBegin().digest()).isEqualTo(nothing);
 
         api.post(PATH, "{'name':'a','labels':{'x':'1','y':'2'}}", KEY, "k").expect(201);
-        String full = begun().digest();
+        String full = lastBegin().digest();
         api.post(PATH, "{'labels':{'y':'2','x':'1'},'name':'a'}", KEY, "k").expect(201);
-        assertThat(begun().digest()).isEqualTo(full).isNotEqualTo(nothing);
+        assertThat(lastBegin().digest()).isEqualTo(full).isNotEqualTo(nothing);
     }
 
     @Test
-    void refusesAKeyThatBeganSomethingElse() {
-        group.answers(new LeaderAnswer.KeyTaken(id));
+    void rejectsAnIdempotencyKeyUsedForADifferentRequest() {
+        group.respondWith(new LeaderAnswer.KeyTaken(id));
 
         Api.Reply reply = api.post(PATH, "", KEY, "k").expect(ProblemType.IDEMPOTENCY_CONFLICT);
 
@@ -111,7 +111,7 @@ class BeginTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "with space", "\t"})
-    void refusesAKeyThatIsNotVisibleAscii(String key) {
+    void rejectsAMalformedIdempotencyKey(String key) {
         assertThat(api.post(PATH, "", KEY, key)
                         .expect(ProblemType.INVALID_REQUEST)
                         .fields())
@@ -123,10 +123,10 @@ class BeginTest {
 
     @ParameterizedTest
     @EnumSource
-    void theProtocolThatIsAskedForIsTheOneThatIsBegun(Protocol protocol) {
+    void beginsWithTheRequestedProtocol(Protocol protocol) {
         api.post(PATH, "{'protocol':'" + protocol + "'}").expect(201);
 
-        assertThat(begun().protocol()).isEqualTo(protocol);
+        assertThat(lastBegin().protocol()).isEqualTo(protocol);
     }
 
     @ParameterizedTest
@@ -148,15 +148,15 @@ class BeginTest {
                 "{'labels':{'':'x'}}|labels",
                 "{'labels':{'a':null}}|labels.a"
             })
-    void refusesAWrongField(String body, String field) {
+    void rejectsAndNamesAnInvalidField(String body, String field) {
         assertThat(api.post(PATH, body).expect(ProblemType.INVALID_REQUEST).fields())
                 .containsExactly(field);
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"name,128", "initiator,64"})
-    void takesATextUpToItsLimit(String field, int limit) {
+    void acceptsNameAndInitiatorOnlyUpToTheirLengthLimits(String field, int limit) {
         api.post(PATH, "{'" + field + "':'" + "\u00e4".repeat(limit) + "'}").expect(201);
 
         Api.Reply reply = api.post(PATH, "{'" + field + "':'" + "x".repeat(limit + 1) + "'}");
@@ -165,7 +165,7 @@ class BeginTest {
     }
 
     @Test
-    void takesLabelsUpToTheirLimits() {
+    void acceptsLabelsOnlyUpToTheirLengthAndCountLimits() {
         String longest = "{'labels':{'" + "n".repeat(64) + "':'" + "v".repeat(256) + "'}}";
         api.post(PATH, longest).expect(201);
         api.post(PATH, longest.replaceFirst("n", "nn")).expect(ProblemType.INVALID_REQUEST);
@@ -185,37 +185,37 @@ class BeginTest {
     }
 
     @Test
-    void namesAllWrongFieldsAtOnce() {
+    void listsAllInvalidFieldsInOneResponse() {
         Api.Reply reply = api.post(PATH, "{'timeout':'x','protocol':'y'}").expect(ProblemType.INVALID_REQUEST);
 
         assertThat(reply.fields()).containsExactlyInAnyOrder("timeout", "protocol");
     }
 
     @Test
-    void takesTheShortestAndTheLongestTimeout() {
+    void acceptsTheMinimumAndMaximumTimeout() {
         api.post(PATH, "{'timeout':'PT0.1S'}").expect(201);
         api.post(PATH, "{'timeout':'PT24H'}").expect(201);
 
-        assertThat(begun().timeoutMillis()).isEqualTo(86_400_000);
+        assertThat(lastBegin().timeoutMillis()).isEqualTo(86_400_000);
     }
 
     @Test
-    void saysWhenItHasTooMuchToDo() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void returns429WhenTheLeaderIsOverloaded() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         api.post(PATH, "").expect(ProblemType.OVERLOADED);
     }
 
     @Test
-    void saysThatASlotIsElsewhere() {
-        group.answers(LeaderAnswer.Plain.SLOT_ELSEWHERE);
+    void returnsNotReadyIfTheKeysSlotBelongsToAnotherGroup() {
+        group.respondWith(LeaderAnswer.Plain.SLOT_ELSEWHERE);
 
         api.post(PATH, "", KEY, "k").expect(ProblemType.NOT_READY);
     }
 
     @Test
     void namesTheHomeGroupOfAMovedKeyToTheForwardingNode() {
-        group.answers(new LeaderAnswer.KeyAtHome(1));
+        group.respondWith(new LeaderAnswer.KeyAtHome(1));
 
         Api.Reply reply = api.post(PATH, "", KEY, "k", "Assent-Forwarded", "1").expect(ProblemType.NOT_READY);
 
@@ -223,8 +223,8 @@ class BeginTest {
     }
 
     @Test
-    void saysThatPaxosCommitNeedsEveryReplicaOnce() {
-        group.answers(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+    void returnsNotReadyForPaxosCommitUntilAllAcceptorsAreKnown() {
+        group.respondWith(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
 
         assertThat(api.post(PATH, "{'protocol':'PAXOS_COMMIT'}")
                         .expect(ProblemType.NOT_READY)

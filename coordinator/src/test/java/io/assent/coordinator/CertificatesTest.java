@@ -24,7 +24,7 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestPropertySource;
 
-/** A client that shows a certificate needs no secret. */
+/** Tests that a client can authenticate with a TLS certificate instead of a secret. */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -136,7 +136,7 @@ class CertificatesTest {
     }
 
     @Test
-    void theSubjectTellsWhoItIs() throws Exception {
+    void certificateSubjectDeterminesTheCallerAndItsRoles() throws Exception {
         HttpResponse<String> answer = get(participants, "prometheus");
 
         assertThat(answer.statusCode()).isEqualTo(200);
@@ -146,9 +146,9 @@ class CertificatesTest {
         assertThat(get(participants, "stranger").statusCode()).isEqualTo(401);
     }
 
-    /** The node that passes a request on has seen the certificate; nobody else may speak for others. */
+    /** The forwarding node has verified the certificate. Only a node may act on behalf of another caller. */
     @Test
-    void aNodeSpeaksForWhomItHasSeen() throws Exception {
+    void forwardedRequestIsAuthorizedAsTheOriginalCaller() throws Exception {
         String[] forwarded = {
             "Authorization", "Bearer " + SECRET, "Assent-Forwarded", "1", "Assent-Caller", "prometheus"
         };

@@ -6,7 +6,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
 
-/** A node whose acceptors have no storage yet. */
+/** Tests the acceptor routes of a node that has not opened its acceptor storage yet. */
 @ApiTest
 class ClosedAcceptorTest {
 
@@ -19,7 +19,7 @@ class ClosedAcceptorTest {
     }
 
     @Test
-    void asksToComeBackUntilTheStorageIsOpen() {
+    void returnsNotReadyWhileTheAcceptorStorageIsNotOpen() {
         TransactionId id = group.issuePaxos();
         String to = "'acceptor':'n1','incarnation':'00000000000000ab'";
 

@@ -40,8 +40,8 @@ import org.springframework.test.context.TestConstructor;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The routes that change the nodes, replicas and groups. WireMock plays the node that joins. A catalog cannot be reset,
- * so each test removes the node that it has added.
+ * Tests the routes that change the nodes, replicas and groups. WireMock simulates the node that joins. A catalog cannot
+ * be reset, so each test removes the node that it has added.
  */
 @SpringBootTest(
         classes = FakeCoordinator.class,
@@ -99,7 +99,7 @@ class ClusterChangeTest {
     @BeforeEach
     void lead() {
         OTHER.resetAll();
-        group.leads(new Log.Leadership(FakeGroup.TERM, "n1", true));
+        group.setLeadership(new Log.Leadership(FakeGroup.TERM, "n1", true));
         group.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), FakeGroup.TERM);
     }
 
@@ -124,7 +124,7 @@ class ClusterChangeTest {
     }
 
     @Test
-    void removesASilentNodeOnlyByForce(CapturedOutput output) {
+    void removesAnUnresponsiveNodeOnlyByForce(CapturedOutput output) {
         otherHosts();
         register().expect(202);
         OTHER.resetAll();
@@ -181,7 +181,7 @@ class ClusterChangeTest {
     }
 
     @Test
-    void namesTheInvalidField() {
+    void rejectsAnInvalidRequestAndNamesTheField() {
         String invalid = NODES + "/n~1";
 
         assertInvalid(api.post(invalid + "/drain", ""), "id");
@@ -205,7 +205,7 @@ class ClusterChangeTest {
 
     @Test
     void withoutALeaderChangesNothingAndShowsAnUnconfirmedLayout() {
-        group.hasNoLeader();
+        group.loseLeader();
 
         register().expect(ProblemType.NO_QUORUM);
         api.post(NODES + "/n1/drain", "").expect(ProblemType.NO_QUORUM);
@@ -234,7 +234,7 @@ class ClusterChangeTest {
     }
 
     @Test
-    void acquiresSlotsWithTheirLastPage() {
+    void groupAcquiresMovedSlotsOnReceivingTheLastPageOfKeys() {
         group.apply(new LogRecord.Released(PART), FakeGroup.TERM);
 
         assertThat(api.post(KEYS, "{'group':0,'page':'" + PAGE + "'}")

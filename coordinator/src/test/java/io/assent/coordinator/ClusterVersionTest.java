@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** The routes that show and raise the cluster version, and its effect on admission. */
+/** Tests the routes that show and raise the cluster version, and the version's effect on joining replicas. */
 @ApiTest
 class ClusterVersionTest {
 
@@ -37,7 +37,7 @@ class ClusterVersionTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void acceptsAndAuditsARepeatedRequest(CapturedOutput output) {
+    void raisingTheVersionIsIdempotentAndAudited(CapturedOutput output) {
         api.patch(CLUSTER, "{'version':1}").expect(202);
         api.patch(CLUSTER, "{'version':1}").expect(202);
 
@@ -65,7 +65,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void namesTheObstacle() {
+    void rejectsAnUnsupportedOrLowerVersionWithTheReason() {
         assertThat(api.patch(CLUSTER, "{'version':3}")
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
@@ -99,7 +99,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void reportsAFailedWrite() {
+    void returnsNotReadyIfTheVersionCannotBePersisted() {
         stored.failWrites(true);
 
         api.patch(CLUSTER, "{'version':1}").expect(ProblemType.NOT_READY);
@@ -118,17 +118,17 @@ class ClusterVersionTest {
     @Test
     void admitsOnlyAReplicaThatHasPersistedTheVersion() {
         String join = "{'group':0,'node':'n1','replica':'n1~0123456789'}";
-        group.hasMembers(null, "n1");
+        group.setMembers(null, "n1");
         stored.reset(1);
 
         Api.Reply earlierRelease = api.post("/v1/cluster/members", join).expect(200);
 
         assertThat(earlierRelease.text("/obstacle")).contains("the cluster has version 1");
         assertThat(earlierRelease.text("/version")).isEqualTo("1");
-        assertThat(group.settled()).isEmpty();
+        assertThat(group.membershipRequests()).isEmpty();
 
         api.post("/v1/cluster/members?version=1", join).expect(200);
 
-        assertThat(group.settled()).containsExactly("n1 n1~0123456789");
+        assertThat(group.membershipRequests()).containsExactly("n1 n1~0123456789");
     }
 }

@@ -11,20 +11,21 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
+/** Tests the output of {@code --help} and {@code --version}. */
 class CommandLineTest {
 
-    /** A line about a setting: its name, and its default where the line has one. */
+    /** Matches a help line with the name of a property and its optional default. */
     private static final Pattern PROPERTY = Pattern.compile("(?m)^  (assent\\.[^ ]+) .*?(?:\\(([^ ()]+)\\).*)?$");
 
     @Test
-    void startsANodeUnlessAskedForSomethingElse() {
+    void printsNothingWithoutAHelpOrVersionOption() {
         assertThat(CommandLine.outputFor(List.of())).isNull();
         assertThat(CommandLine.outputFor(List.of("--assent.node.id=--help", "--server.port=0")))
                 .isNull();
     }
 
     @Test
-    void helpNamesSettingsAsTheManualDoes() throws IOException {
+    void propertiesAndDefaultsInTheHelpMatchTheManual() throws IOException {
         String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
 
         List<MatchResult> properties = PROPERTY.matcher(outputFor("--server.port=0", "--help"))
@@ -33,13 +34,13 @@ class CommandLineTest {
 
         assertThat(properties).hasSizeGreaterThanOrEqualTo(10).allSatisfy(property -> {
             String name = property.group(1).replaceFirst("\\[0].*", "");
-            String ofTheManual = manual.lines()
+            String manualRow = manual.lines()
                     .filter(line -> line.startsWith("| `" + name + "` |"))
                     .findFirst()
                     .orElse("");
-            assertThat(ofTheManual).as(name).isNotEmpty();
+            assertThat(manualRow).as(name).isNotEmpty();
             if (property.group(2) != null) {
-                assertThat(ofTheManual).contains("| `" + property.group(2) + "` |");
+                assertThat(manualRow).contains("| `" + property.group(2) + "` |");
             }
         });
     }
@@ -55,7 +56,7 @@ class CommandLineTest {
     }
 
     @Test
-    void versionIsOneLineThatNamesJavaToo() {
+    void versionOptionPrintsOneLineIncludingTheJavaVersion() {
         assertThat(outputFor("--version"))
                 .startsWith("Assent coordinator ")
                 .endsWith("Java " + Runtime.version() + "\n")

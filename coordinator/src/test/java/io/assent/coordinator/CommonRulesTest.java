@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What holds for every request. */
+/** Tests the validation, error responses and headers that all routes of the REST API share. */
 @ApiTest
 class CommonRulesTest {
 
@@ -40,23 +40,23 @@ class CommonRulesTest {
                 "/v1/transactions/{id}/abort|{'reason':'x'}|reason",
                 "/v1/outcomes/lookup|{'branches':[{'transaction':'t','branch':'b','extra':1}]}|branches[0].extra"
             })
-    void refusesAnUnknownFieldAndNamesIt(String path, String body, String field) {
+    void rejectsAnUnknownFieldAndNamesIt(String path, String body, String field) {
         Api.Reply reply = api.post(path.replace("{id}", group.issue().toString()), body);
 
         assertThat(reply.expect(ProblemType.INVALID_REQUEST).fields()).containsExactly(field);
         assertThat(reply.text("/detail")).contains(field);
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"{'name':5}", "{'name':true}", "{'labels':[]}", "{'labels':{'a':[1]}}", "[]", "5"})
-    void refusesAFieldOfAnotherType(String body) {
+    void rejectsAFieldOfTheWrongJsonType(String body) {
         api.post("/v1/transactions", body).expect(ProblemType.INVALID_REQUEST);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"'2'", "2.0", "true"})
-    void takesNoOtherTypeForAWholeNumber(String calls) {
+    void rejectsANonIntegerValueForAnIntegerField(String calls) {
         Api.Reply reply = api.post(
                 "/v1/transactions/" + group.issue() + "/branches",
                 "{'participant':'a','endpoint':'http://127.0.0.1','calls':" + calls + "}");
@@ -66,12 +66,12 @@ class CommonRulesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{", "{'name':}", "nonsense", "{'name':'a','name':'b'}", "{} {}"})
-    void refusesWhatIsNotOneJsonDocument(String body) {
+    void rejectsABodyThatIsNotASingleValidJsonDocument(String body) {
         api.post("/v1/transactions", body).expect(ProblemType.INVALID_REQUEST);
     }
 
     @Test
-    void refusesABodyThatIsNotUtf8() {
+    void rejectsABodyThatIsNotUtf8() {
         HttpRequest.Builder request = HttpRequest.newBuilder()
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofByteArray("{\"name\":\"\u00e4\"}".getBytes(StandardCharsets.ISO_8859_1)));
@@ -80,14 +80,14 @@ class CommonRulesTest {
     }
 
     @Test
-    void refusesABodyOverItsLimitByItsLength() {
+    void rejectsAContentLengthAboveTheBodyLimit() {
         String big = "{'name':'" + "x".repeat(1024 * 1024) + "'}";
 
         api.post("/v1/transactions", big).expect(ProblemType.TOO_LARGE);
     }
 
     @Test
-    void refusesABodyOverItsLimitWithoutALength() {
+    void rejectsAChunkedBodyAboveTheLimit() {
         byte[] big = new byte[1024 * 1024 + 1];
         Arrays.fill(big, (byte) ' ');
         HttpRequest.Builder chunked = HttpRequest.newBuilder()
@@ -100,7 +100,7 @@ class CommonRulesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"x", "zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz", "0004A2VD4CIVRQUO00000080000004TQEKITTF2Q"})
-    void refusesAnIdThatIsNotOne(String id) {
+    void rejectsAMalformedTransactionId(String id) {
         api.get("/v1/transactions/" + id).expect(ProblemType.MALFORMED_ID);
         api.post("/v1/transactions/" + id + "/branches", "{}").expect(ProblemType.MALFORMED_ID);
         api.post("/v1/transactions/" + id + "/commit", "").expect(ProblemType.MALFORMED_ID);
@@ -108,7 +108,7 @@ class CommonRulesTest {
     }
 
     @Test
-    void refusesAnIdOfThisIncarnationWithAWrongCode() {
+    void rejectsAForgedTransactionId() {
         byte[] otherKey = new byte[IncarnationKey.LENGTH];
         otherKey[0] = 1;
         TransactionId forged = TransactionId.issue(
@@ -119,11 +119,11 @@ class CommonRulesTest {
 
         api.get("/v1/transactions/" + forged).expect(ProblemType.MALFORMED_ID);
         api.post("/v1/transactions/" + forged + "/commit", "").expect(ProblemType.MALFORMED_ID);
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void knowsNoOutcomeOfAGroupThatTheClusterDoesNotHave() {
+    void reportsATransactionOfAnUnknownGroupAsExpired() {
         TransactionId elsewhere = TransactionId.issue(
                 new TransactionId.Birth(9, FakeGroup.INCARNATION, FakeGroup.TERM, 0),
                 Protocol.TWO_PHASE,
@@ -137,7 +137,7 @@ class CommonRulesTest {
     }
 
     @Test
-    void answersAnUnknownPathWithAProblemThatIsNotAboutATransaction() {
+    void unknownPathReturnsAGeneric404ProblemDetail() {
         Api.Reply reply = api.get("/v1/transaction").expect(404);
 
         assertThat(reply.header("Content-Type")).contains("application/problem+json");
@@ -146,7 +146,7 @@ class CommonRulesTest {
     }
 
     @Test
-    void namesTheMethodsThatAPathTakes() {
+    void unsupportedMethodReturns405WithAnAllowHeader() {
         Api.Reply reply = api.get("/v1/batch").expect(405);
 
         assertThat(reply.header("Allow")).contains("POST");
@@ -154,7 +154,7 @@ class CommonRulesTest {
     }
 
     @Test
-    void refusesABodyThatIsNotSentAsJson() {
+    void rejectsABodyThatIsNotSentAsJson() {
         HttpRequest.Builder form = HttpRequest.newBuilder()
                 .header("Content-Type", "application/x-www-form-urlencoded")
                 .POST(BodyPublishers.ofString("{}"));
@@ -162,13 +162,13 @@ class CommonRulesTest {
         Api.Reply reply = api.send(form, "/v1/transactions").expect(415);
 
         assertThat(reply.text("/detail")).contains("application/json");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void answersAboutATransactionSayWhereTheyComeFrom() {
+    void transactionResponseHasLeaderTermAndIndexHeaders() {
         TransactionId id = group.issue();
-        group.shows(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
+        group.putTransaction(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
 
         Api.Reply reply = api.get("/v1/transactions/" + id).expect(200);
 
@@ -179,9 +179,9 @@ class CommonRulesTest {
     }
 
     @Test
-    void saysThatItDoesNotKnowWhenItFails() {
+    void internalErrorReturns500AndWarnsThatTheEffectIsUnknown() {
         TransactionId id = group.issue();
-        group.answers(new LeaderAnswer.Barrier(1, 1));
+        group.respondWith(new LeaderAnswer.Barrier(1, 1));
 
         Api.Reply reply = api.post("/v1/transactions/" + id + "/commit", "").expect(500);
 

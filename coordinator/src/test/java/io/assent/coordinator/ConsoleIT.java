@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Operates the console by keyboard in a real browser. {@code -Dassent.pictures=<directory>} saves screenshots at two
+ * Tests the console by keyboard in a real browser. {@code -Dassent.pictures=<directory>} saves screenshots at two
  * widths in both colour schemes.
  */
 @SystemTest
@@ -94,10 +94,10 @@ class ConsoleIT {
     }
 
     @Test
-    void whatIsStuckIsFoundReadAndResolvedByKeyboard() throws IOException {
+    void operatorFindsInspectsAndResolvesAStuckTransactionByKeyboard() throws IOException {
         try (ScriptedParticipant participant = new ScriptedParticipant()) {
             startAll();
-            participant.replies("stock", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+            participant.replyWith("stock", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
             finishOrders(participant);
             String heuristic = commit("refund", "stock", participant.endpoint());
             commit(
@@ -156,7 +156,7 @@ class ConsoleIT {
 
     /** Finishes two transactions with two branches each: "order" commits, and "sold out" aborts on a NO vote. */
     private void finishOrders(ScriptedParticipant participant) {
-        participant.replies("depot", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'<i>empty</i>'}");
+        participant.replyWith("depot", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'<i>empty</i>'}");
         String endpoint = "'endpoint':'" + participant.endpoint() + "'";
         Map.of("order", "shipping", "sold out", "depot").forEach((name, second) -> {
             String id = nodes.api(1)
@@ -227,10 +227,10 @@ class ConsoleIT {
     }
 
     @Test
-    void whoHasASecretOfHerOwnIsNotAskedForHerName() throws IOException {
+    void resolutionFormUsesTheNameOfTheAuthenticatedOperator() throws IOException {
         try (ScriptedParticipant participant = new ScriptedParticipant()) {
             startAll();
-            participant.replies("stock", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+            participant.replyWith("stock", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
             commit("refund", "stock", participant.endpoint());
             browser.open(nodes.api(1).url() + "/console/");
             enter(SECRET_OF_ANNA);
@@ -330,7 +330,7 @@ class ConsoleIT {
     }
 
     @Test
-    void saysWhatNobodyTellsAndWhatIsOld() throws IOException {
+    void warnsOfIncompleteOrStaleDataWhenNodesAreUnreachable() throws IOException {
         nodes.start(1);
         browser.open(nodes.api(1).url() + "/console/");
         enter(SECRET);

@@ -49,7 +49,7 @@ class ConsoleTest {
                 .getContentAsString(StandardCharsets.UTF_8);
     }
 
-    private static void hasStrictHeaders(Api.Reply reply) {
+    private static void assertSecurityHeaders(Api.Reply reply) {
         assertThat(reply.header("Content-Security-Policy").orElseThrow())
                 .contains("default-src 'none'", "script-src 'self';", "frame-ancestors 'none'")
                 .doesNotContain("unsafe", "http", "*");
@@ -58,13 +58,13 @@ class ConsoleTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void anybodyGetsAFileWithItsTypeUnderStrictHeaders(String file) {
+    void servesFilesWithoutAuthenticationAndWithContentTypeAndSecurityHeaders(String file) {
         Api.Reply reply = api.get("/console/" + file).expect(200);
 
         assertThat(reply.header("Content-Type").orElseThrow())
                 .startsWith(TYPES.get(file.substring(file.indexOf('.') + 1)));
         assertThat(reply.header("Cache-Control")).contains("no-cache");
-        hasStrictHeaders(reply);
+        assertSecurityHeaders(reply);
     }
 
     @ParameterizedTest
@@ -74,36 +74,36 @@ class ConsoleTest {
 
         assertThat(reply.header("Content-Type").orElseThrow())
                 .startsWith(TYPES.get(file.substring(file.lastIndexOf('.') + 1)));
-        hasStrictHeaders(reply);
+        assertSecurityHeaders(reply);
     }
 
     @Test
-    void theAddressAloneLeadsToThePage() {
+    void consolePathRedirectsToTheIndexPage() {
         assertThat(api.get("/console").expect(302).header("Location")).contains("console/");
 
         Api.Reply page = api.get("/console/").expect(200);
 
         assertThat(page.response().body()).startsWith("<!doctype html>");
         assertThat(page.header("Content-Type").orElseThrow()).startsWith("text/html");
-        hasStrictHeaders(page);
+        assertSecurityHeaders(page);
     }
 
     @Test
-    void theApiStillWantsTheSecret() {
+    void apiStillRequiresAuthentication() {
         api.get("/v1/cluster").expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/cluster", "Authorization", "Bearer " + SECRET).expect(200);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/console/../v1/cluster", "/console/%2e%2e/v1/cluster"})
-    void noPathLeadsAroundTheSecret(String path) {
+    void pathTraversalCannotBypassAuthentication(String path) {
         assertThat(api.get(path).status()).isBetween(400, 404);
     }
 
     /** The console must work without internet access and must not leak data to other hosts. */
     @ParameterizedTest
     @MethodSource("files")
-    void noFileNamesAnotherHost(String file) throws IOException {
+    void noFileReferencesAnExternalHost(String file) throws IOException {
         if (!file.endsWith(".png")) {
             assertThat(text(file)).doesNotContainPattern("//[A-Za-z0-9]");
         }
@@ -112,7 +112,7 @@ class ConsoleTest {
     /** Names, labels, errors and reasons are user input. */
     @ParameterizedTest
     @MethodSource("files")
-    void nothingIsInsertedAsHtml(String file) throws IOException {
+    void noFileInsertsRawHtmlOrUsesInlineScriptsOrStyles(String file) throws IOException {
         if (!file.endsWith(".png")) {
             assertThat(text(file))
                     .doesNotContainPattern("innerHTML|outerHTML|insertAdjacentHTML|document\\.write|parseFromString")

@@ -16,7 +16,7 @@ import org.springframework.boot.test.web.server.LocalServerPort;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What the container refuses before a handler sees it is refused with a problem too, and tells nothing of the inside. */
+/** Tests that requests rejected by the servlet container get a problem detail that reveals no server internals. */
 @ApiTest
 class ContainerErrorsTest {
 
@@ -26,7 +26,7 @@ class ContainerErrorsTest {
         this.port = port;
     }
 
-    /** Sends what no HTTP client would, and returns all that comes back. */
+    /** Sends a raw request line, which may be malformed, and returns the raw response. */
     private String send(String head) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(60_000);
@@ -45,7 +45,7 @@ class ContainerErrorsTest {
                 "GET /../etc/passwd HTTP/1.1",
                 "GET /v1/%00 HTTP/1.1"
             })
-    void aPathThatIsNoneIsAProblem(String line) throws IOException {
+    void malformedPathReturnsA400ProblemDetail(String line) throws IOException {
         String answer = send(line);
 
         assertThat(answer).startsWith("HTTP/1.1 400").containsIgnoringCase("Content-Type: application/problem+json");
@@ -58,7 +58,7 @@ class ContainerErrorsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"NONSENSE", "GET / HTTP/9.9", "GET /v1/[ HTTP/1.1"})
-    void aRequestThatIsNoneTellsNothingOfTheInside(String line) throws IOException {
+    void malformedRequestLineIsRejectedWithoutRevealingTheServer(String line) throws IOException {
         assertThat(send(line))
                 .containsPattern("^HTTP/1.1 (400|505)")
                 .doesNotContainIgnoringCase("tomcat")
@@ -66,7 +66,7 @@ class ContainerErrorsTest {
     }
 
     @Test
-    void aMethodThatNobodyKnowsIsAProblem() {
+    void unknownHttpMethodReturnsA405ProblemDetail() {
         Api.Reply reply = new Api(port)
                 .send(HttpRequest.newBuilder().method("BREW", BodyPublishers.noBody()), "/v1/transactions");
 
@@ -75,12 +75,12 @@ class ContainerErrorsTest {
     }
 
     @Test
-    void aTooLargeBodyIsAProblemWhateverThePath() {
+    void oversizedBodyIsRejectedEvenOnAnUnknownPath() {
         new Api(port).post("/nothing/here", " ".repeat(1024 * 1024 + 1)).expect(ProblemType.TOO_LARGE);
     }
 
     @Test
-    void theErrorPageItselfIsAProblem() {
+    void directRequestForTheErrorPageReturnsA404ProblemDetail() {
         Api.Reply reply = new Api(port).get("/error").expect(404);
 
         assertThat(reply.header("Content-Type")).contains("application/problem+json");

@@ -9,6 +9,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ResourceUtils;
 
+/** Tests that the coordinator's default properties do not affect other applications on the same class path. */
 class CoordinatorDefaultsTest {
 
     private static StandardEnvironment environmentOf(Class<?> application) {
@@ -18,7 +19,7 @@ class CoordinatorDefaultsTest {
     }
 
     @Test
-    void onlyACoordinatorHasThem() {
+    void defaultsApplyOnlyToTheCoordinatorApplication() {
         assertThat(environmentOf(CoordinatorApplication.class).getProperty("spring.application.name"))
                 .isEqualTo("assent-coordinator");
         assertThat(environmentOf(CoordinatorDefaultsTest.class).containsProperty("spring.application.name"))
@@ -26,7 +27,7 @@ class CoordinatorDefaultsTest {
     }
 
     @Test
-    void nothingInTheJarIsTakenForTheSettingsOfAnApplicationThatHasItOnItsClassPath() throws IOException {
+    void defaultsAreNotPackagedAsApplicationYaml() throws IOException {
         Path classes = ResourceUtils.getFile(CoordinatorApplication.class
                         .getProtectionDomain()
                         .getCodeSource()

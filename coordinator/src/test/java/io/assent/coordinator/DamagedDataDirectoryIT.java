@@ -26,11 +26,11 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.util.FileSystemUtils;
 
-/** Damages the files that only a whole coordinator has: its history and its acceptor's storage. */
+/** Tests how a coordinator starts with a damaged history file or damaged acceptor storage. */
 @FullTierTest
 class DamagedDataDirectoryIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final String PAXOS = "{'protocol':'PAXOS_COMMIT'}";
 
     private final List<String> committed = new ArrayList<>();
@@ -40,12 +40,12 @@ class DamagedDataDirectoryIT {
     private Path directory;
 
     @TestFactory
-    Stream<DynamicTest> outcomesSurviveOrTheNodeStopsWithARemedy() {
+    Stream<DynamicTest> damagedHistoryKeepsOutcomesAndDamagedAcceptorStorageStopsTheNode() {
         Path image = directory.resolve("image");
         try (ConfigurableApplicationContext coordinator = start(image)) {
             Api api = api(coordinator);
             for (String request : List.of("", PAXOS)) {
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .until(() -> api.post("/v1/transactions", request).status() == 201);
                 String id = api.post("/v1/transactions", request).expect(201).text("/id");
                 api.post("/v1/transactions/" + id + "/commit", "{'branches':[]}")
@@ -79,7 +79,7 @@ class DamagedDataDirectoryIT {
     private void assertServes(Path data) {
         try (ConfigurableApplicationContext coordinator = start(data)) {
             Api api = api(coordinator);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> api.post("/v1/transactions", "").status() == 201);
             for (String id : committed) {
                 assertThat(api.get("/v1/transactions/" + id).expect(200).text("/outcome"))
@@ -97,7 +97,7 @@ class DamagedDataDirectoryIT {
     /** A node learns that it needs its acceptor only when it replays the log, which may be after its start. */
     private void assertStops(Path data) {
         try (ConfigurableApplicationContext coordinator = start(data)) {
-            await().atMost(PATIENCE).until(() -> !fatalErrors.isEmpty());
+            await().atMost(TIMEOUT).until(() -> !fatalErrors.isEmpty());
             assertThat(api(coordinator)
                             .get("/v1/transactions/" + committed.getLast())
                             .text("/outcome"))

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import tools.jackson.databind.JsonNode;
 
-/** The responses of a real coordinator to commit, abort and resolution requests. */
+/** Tests the responses of a real coordinator to commit, abort and resolution requests. */
 class DecisionContractIT extends SingleNodeFixture {
 
     DecisionContractIT(@LocalServerPort int port) {
@@ -26,7 +26,7 @@ class DecisionContractIT extends SingleNodeFixture {
     /** The acceptor opens shortly after the node is ready, and Paxos Commit is unavailable until then. */
     @BeforeEach
     void awaitAcceptor() {
-        await().pollDelay(Duration.ZERO).atMost(PATIENCE).untilAsserted(() -> {
+        await().pollDelay(Duration.ZERO).atMost(TIMEOUT).untilAsserted(() -> {
             String id = begin(Protocol.PAXOS_COMMIT);
             api.post(path(id, "abort"), "").expect(200);
         });
@@ -53,8 +53,8 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void commitAnswersTheDecisionWhenThatIsAskedForOrTheWaitIsOver() {
-        participant.isSilent("slow", "COMMIT");
+    void commitReturnsBeforeAcknowledgementsWithAwaitDecisionOrAfterTheWaitTime() {
+        participant.ignore("slow", "COMMIT");
         String id = begin();
         String other = begin();
 
@@ -65,13 +65,13 @@ class DecisionContractIT extends SingleNodeFixture {
         Api.Reply waited = api.post(path(other, "commit"), "{'branches':[" + branch("slow") + "],'wait':'PT0.2S'}");
         assertThat(waited.expect(200).text("/state")).isEqualTo("COMMITTING");
 
-        participant.recovers("slow", "COMMIT");
+        participant.replyNormally("slow", "COMMIT");
         awaitState(id, "COMMITTED");
     }
 
     @Test
-    void acceptedMeansUndecided() {
-        participant.isSilent("mute", "PREPARE");
+    void commitReturns202WhileAVoteIsMissing() {
+        participant.ignore("mute", "PREPARE");
         String id = begin();
 
         api.post(path(id, "commit"), "{'branches':[" + branch("mute") + "],'wait':'PT0S'}")
@@ -81,14 +81,14 @@ class DecisionContractIT extends SingleNodeFixture {
 
         assertThat(reply.expect(202).body().path("outcome").isNull()).isTrue();
         assertThat(reply.text("/state")).isEqualTo("PREPARING");
-        participant.recovers("mute", "PREPARE");
+        participant.replyNormally("mute", "PREPARE");
         api.post(path(id, "commit"), "").expect(200);
     }
 
     @ParameterizedTest
     @EnumSource
-    void anAbortSaysWhy(Protocol protocol) {
-        participant.replies("poor", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'insufficient funds'}");
+    void noVoteAbortsWithTheBranchAndItsReason(Protocol protocol) {
+        participant.replyWith("poor", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'insufficient funds'}");
         String id = begin(protocol);
 
         Api.Reply reply =
@@ -104,19 +104,19 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void aHandedOverNoAbortsAndAHandedOverYesNeedsNoPrepare() {
+    void noVoteInTheCommitRequestAbortsAndYesVoteSkipsPrepare() {
         String refused = begin();
         assertThat(commit(refused, branch("a").replace("}", ",'vote':'NO'}"))
                         .expect(ProblemType.TRANSACTION_ABORTED)
                         .text("/reason/code"))
                 .isEqualTo("VOTE_NO");
 
-        participant.isSilent("prepared", "PREPARE");
+        participant.ignore("prepared", "PREPARE");
         commit(begin(), branch("prepared").replace("}", ",'vote':'YES'}")).expect(200);
     }
 
     @Test
-    void anotherSetThanTheEnlistedOneAborts() {
+    void commitAbortsIfItsBranchesDifferFromTheEnlistedBranches() {
         String missing = begin();
         api.post(path(missing, "branches"), branch("a")).expect(201);
         String unknown = begin();
@@ -132,7 +132,7 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void commitOfNothingMustSaySo() {
+    void commitWithoutBranchesRequiresAnExplicitEmptyList() {
         String id = begin();
 
         api.post(path(id, "commit"), "").expect(ProblemType.NO_BRANCHES);
@@ -144,15 +144,15 @@ class DecisionContractIT extends SingleNodeFixture {
         String id =
                 api.post("/v1/transactions", "{'timeout':'PT0.1S'}").expect(201).text("/id");
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> api.get("/v1/transactions/" + id).text("/outcome").equals("ABORTED"));
         assertThat(commit(id).expect(ProblemType.TRANSACTION_ABORTED).text("/reason/code"))
                 .isEqualTo("TIMEOUT");
     }
 
     @Test
-    void aVoteThatIsMissingAtTheDeadlineNamesItsBranch() {
-        participant.isSilent("gone", "PREPARE");
+    void missingVoteAbortsAtTheDeadlineAndNamesTheUnreachableBranch() {
+        participant.ignore("gone", "PREPARE");
         String id = begin();
         String body = "{'branches':[" + branch("a") + "," + branch("gone") + "],'wait':'PT60S'}";
         CompletableFuture<Api.Reply> commit =
@@ -170,7 +170,7 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void abortTakesTheInitiatorsWords() {
+    void abortRecordsTheInitiatorsMessageAsTheReason() {
         String id = begin();
 
         Api.Reply reply =
@@ -195,7 +195,7 @@ class DecisionContractIT extends SingleNodeFixture {
 
     @ParameterizedTest
     @EnumSource
-    void abortIsToldAtOnceToAParticipantThatNobodyEnlisted(Protocol protocol) {
+    void abortIsSentToListedParticipantsThatNeverEnlisted(Protocol protocol) {
         String id = api.post("/v1/transactions", "{'protocol':'" + protocol + "','timeout':'PT24H'}")
                 .expect(201)
                 .text("/id");
@@ -203,36 +203,36 @@ class DecisionContractIT extends SingleNodeFixture {
         api.post(path(id, "abort"), "{'branches':[" + branch("unheard") + ",{'participant':'wrong','endpoint':'x'}]}")
                 .expect(200);
 
-        await().atMost(PATIENCE).until(() -> participant.got(id, "unheard", "ABORT"));
+        await().atMost(TIMEOUT).until(() -> participant.hasReceived(id, "unheard", "ABORT"));
         api.post(path(id, "abort"), "{'branches':[" + branch("later") + "]}").expect(200);
-        await().atMost(PATIENCE).until(() -> participant.got(id, "later", "ABORT"));
+        await().atMost(TIMEOUT).until(() -> participant.hasReceived(id, "later", "ABORT"));
     }
 
     @Test
-    void abortIsAcceptedWhileOnlyTheParticipantKnowsTheOutcome() {
-        participant.isSilent("single", "COMMIT_ONE_PHASE");
-        participant.isSilent("single", "INQUIRE");
+    void abortReturns202WhileAOnePhaseCommitIsInProgress() {
+        participant.ignore("single", "COMMIT_ONE_PHASE");
+        participant.ignore("single", "INQUIRE");
         String id = begin();
         String one = branch("single").replace("}", ",'onePhase':true}");
         api.post(path(id, "commit"), "{'branches':[" + one + "],'wait':'PT0.3S'}")
                 .expect(202);
-        await().atMost(PATIENCE).until(() -> participant.got(id, "single", "COMMIT_ONE_PHASE"));
+        await().atMost(TIMEOUT).until(() -> participant.hasReceived(id, "single", "COMMIT_ONE_PHASE"));
 
         Api.Reply reply = api.post(path(id, "abort"), "").expect(202);
 
         assertThat(reply.body().path("outcome").isNull()).isTrue();
-        participant.recovers("single", "COMMIT_ONE_PHASE");
+        participant.replyNormally("single", "COMMIT_ONE_PHASE");
         api.post(path(id, "commit"), "").expect(200);
     }
 
     @Test
-    void heuristicsAreShown() {
-        participant.replies("rogue", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+    void readShowsAHeuristicOutcomeReportedByAParticipant() {
+        participant.replyWith("rogue", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
         String id = begin();
 
         commit(id, branch("rogue"), branch("a")).expect(200);
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> api.get("/v1/transactions/" + id)
                         .text("/heuristics/0/kind")
                         .equals("ROLLBACK"));
@@ -241,24 +241,24 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void whatAnOperatorResolvesNeedsNobodyAnyMore() {
-        participant.replies("rogue", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
-        participant.isSilent("lost", "COMMIT");
+    void transactionNeedsNoAttentionAfterItsStuckBranchesAreResolved() {
+        participant.replyWith("rogue", "COMMIT", "{'type':'HEURISTIC','kind':'ROLLBACK'}");
+        participant.ignore("lost", "COMMIT");
         String id = begin();
         api.post(path(id, "commit"), "{'branches':[" + branch("rogue") + "," + branch("lost") + "],'await':'DECISION'}")
                 .expect(200);
-        await().atMost(PATIENCE).until(() -> needsSomebody(id));
+        await().atMost(TIMEOUT).until(() -> needsAttention(id));
 
-        String told = "{'branch':'rogue','outcome':'COMMITTED','by':'anna','reason':'booked by hand'}";
-        await().atMost(PATIENCE)
-                .until(() -> api.post(path(id, "resolution"), told).status() == 200);
-        api.post(path(id, "resolution"), told.replace("rogue", "lost")).expect(200);
+        String resolution = "{'branch':'rogue','outcome':'COMMITTED','by':'anna','reason':'booked by hand'}";
+        await().atMost(TIMEOUT)
+                .until(() -> api.post(path(id, "resolution"), resolution).status() == 200);
+        api.post(path(id, "resolution"), resolution.replace("rogue", "lost")).expect(200);
 
-        assertThat(needsSomebody(id)).isFalse();
+        assertThat(needsAttention(id)).isFalse();
         Api.Reply resolved = api.get("/v1/transactions/" + id).expect(200);
         assertThat(resolved.text("/state")).isEqualTo("COMMITTED");
         assertThat(resolved.body().at("/heuristics/0/resolved").asBoolean()).isTrue();
-        api.post(path(id, "resolution"), told.replace("rogue", "a")).expect(ProblemType.NOTHING_TO_RESOLVE);
+        api.post(path(id, "resolution"), resolution.replace("rogue", "a")).expect(ProblemType.NOTHING_TO_RESOLVE);
     }
 
     @Test
@@ -275,10 +275,10 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     private void awaitState(String id, String state) {
-        await().atMost(PATIENCE).until(() -> api.get("/v1/transactions/" + id).text("/state"), state::equals);
+        await().atMost(TIMEOUT).until(() -> api.get("/v1/transactions/" + id).text("/state"), state::equals);
     }
 
-    private boolean needsSomebody(String id) {
+    private boolean needsAttention(String id) {
         Api.Reply stuck = api.get("/v1/transactions?attention=ANY&limit=500");
         return stuck.expect(200).response().body().contains(id);
     }

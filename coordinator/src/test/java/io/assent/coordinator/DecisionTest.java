@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code POST /v1/transactions/{id}/commit} and {@code /abort}. */
+/** Tests {@code POST /v1/transactions/{id}/commit} and {@code /abort}. */
 @ApiTest
 class DecisionTest {
 
@@ -37,7 +37,7 @@ class DecisionTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        answers(Transaction.State.COMMITTED, Outcome.COMMITTED);
+        leaderReturns(Transaction.State.COMMITTED, Outcome.COMMITTED);
     }
 
     private Transaction transaction(Transaction.State state, Outcome outcome) {
@@ -47,12 +47,12 @@ class DecisionTest {
         return FakeGroup.transaction(id, state, outcome, reason, List.of(FakeGroup.branch("bank-a")));
     }
 
-    private void answers(Transaction.State state, Outcome outcome) {
-        group.answers(new LeaderAnswer.Shown(transaction(state, outcome), false));
+    private void leaderReturns(Transaction.State state, Outcome outcome) {
+        group.respondWith(new LeaderAnswer.Shown(transaction(state, outcome), false));
     }
 
-    private void refuses(RequestRefusal why, Transaction.State state, Outcome outcome) {
-        group.answers(new LeaderAnswer.Refused(why, transaction(state, outcome)));
+    private void leaderRejects(RequestRefusal why, Transaction.State state, Outcome outcome) {
+        group.respondWith(new LeaderAnswer.Refused(why, transaction(state, outcome)));
     }
 
     private Api.Reply commit(String body) {
@@ -64,26 +64,26 @@ class DecisionTest {
     }
 
     @Test
-    void commitAnswersTheCommittedTransaction() {
+    void commitReturnsTheCommittedTransaction() {
         Api.Reply reply = commit("").expect(200);
 
         assertThat(reply.text("/outcome")).isEqualTo("COMMITTED");
         assertThat(reply.text("/branches/0/participant")).isEqualTo("bank-a");
         assertThat(reply.header("Assent-Leader")).contains(api.url());
-        assertThat(group.lastAsked()).isEqualTo(new FakeGroup.Asked("commit", id, null, Group.Await.COMPLETION));
+        assertThat(group.lastRequest()).isEqualTo(new FakeGroup.Request("commit", id, null, Group.Await.COMPLETION));
     }
 
     @Test
-    void commitAnswersTheOutcomeWhenAcknowledgementsAreStillMissing() {
-        answers(Transaction.State.COMMITTING, Outcome.COMMITTED);
+    void commitWithAwaitDecisionReturnsBeforeAcknowledgements() {
+        leaderReturns(Transaction.State.COMMITTING, Outcome.COMMITTED);
 
         assertThat(commit("{'await':'DECISION'}").expect(200).text("/state")).isEqualTo("COMMITTING");
-        assertThat(group.lastAsked().second()).isEqualTo(Group.Await.DECISION);
+        assertThat(group.lastRequest().second()).isEqualTo(Group.Await.DECISION);
     }
 
     @Test
-    void commitTellsAnAbortWithItsReason() {
-        answers(Transaction.State.ABORTED, Outcome.ABORTED);
+    void commitOfAnAbortedTransactionFailsWithTheAbortReason() {
+        leaderReturns(Transaction.State.ABORTED, Outcome.ABORTED);
 
         Api.Reply reply = commit("").expect(ProblemType.TRANSACTION_ABORTED);
 
@@ -94,9 +94,9 @@ class DecisionTest {
     }
 
     @Test
-    void acceptedMeansThatTheOutcomeIsNotKnownYet() {
-        group.answersNothing();
-        group.shows(transaction(Transaction.State.PREPARING, null));
+    void commitReturns202IfUndecidedAfterTheWaitTime() {
+        group.neverRespond();
+        group.putTransaction(transaction(Transaction.State.PREPARING, null));
 
         Api.Reply reply = commit("{'wait':'PT0.05S'}").expect(202);
 
@@ -105,42 +105,42 @@ class DecisionTest {
     }
 
     @Test
-    void whatIsKnownWhenTheWaitIsOverIsNotAccepted() {
-        group.answersNothing();
-        group.shows(transaction(Transaction.State.COMMITTING, Outcome.COMMITTED));
+    void commitReturns200IfDecidedButIncompleteAfterTheWaitTime() {
+        group.neverRespond();
+        group.putTransaction(transaction(Transaction.State.COMMITTING, Outcome.COMMITTED));
 
         assertThat(commit("{'wait':'PT0S'}").expect(200).text("/state")).isEqualTo("COMMITTING");
     }
 
     @Test
-    void passesOnTheBranchesThatTheInitiatorSaw() {
+    void commitPassesTheListedBranchesToTheLeader() {
         commit("{'branches':[{'participant':'a','endpoint':'http://127.0.0.1','calls':2,'token':'t','vote':'YES'},"
                         + "{'participant':'b','vote':'NO'}]}")
                 .expect(200);
 
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().argument())
                 .isEqualTo(List.of(
                         new CommitMember("a", "http://127.0.0.1", null, null, false, "t", 2, Vote.YES),
                         new CommitMember("b", null, null, null, false, null, null, Vote.NO)));
     }
 
     @Test
-    void tellsNoBranchesFromAnEmptyList() {
+    void commitDistinguishesAnEmptyBranchListFromAnOmittedList() {
         commit("{'branches':[]}").expect(200);
 
-        assertThat(group.lastAsked().argument()).isEqualTo(List.of());
+        assertThat(group.lastRequest().argument()).isEqualTo(List.of());
     }
 
     @Test
-    void refusesCommitWithNothingEnlisted() {
-        refuses(RequestRefusal.NO_BRANCHES, Transaction.State.ACTIVE, null);
+    void rejectsCommitWithNothingEnlisted() {
+        leaderRejects(RequestRefusal.NO_BRANCHES, Transaction.State.ACTIVE, null);
 
         assertThat(commit("").expect(ProblemType.NO_BRANCHES).text("/detail")).contains("\"branches\":[]");
     }
 
     @Test
-    void refusesAnotherSetAfterTheDecisionAndShowsWhatWasDecided() {
-        refuses(RequestRefusal.BRANCH_MISMATCH, Transaction.State.COMMITTED, Outcome.COMMITTED);
+    void rejectsACommitWithDifferentBranchesAfterTheDecisionAndShowsTheOutcome() {
+        leaderRejects(RequestRefusal.BRANCH_MISMATCH, Transaction.State.COMMITTED, Outcome.COMMITTED);
 
         Api.Reply reply = commit("{'branches':[]}").expect(ProblemType.BRANCH_MISMATCH);
 
@@ -163,20 +163,20 @@ class DecisionTest {
                 "{'branches':[{'participant':'a','calls':-1}]}|branches[0].calls",
                 "{'branches':[{'participant':'a','vote':'maybe'}]}|branches[0].vote"
             })
-    void refusesAWrongField(String body, String field) {
+    void rejectsAndNamesAnInvalidField(String body, String field) {
         assertThat(commit(body).expect(ProblemType.INVALID_REQUEST).fields()).containsExactly(field);
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void checksEndpointsOfTheCommitToo() {
+    void commitRejectsAnEndpointThatIsNotAllowed() {
         Api.Reply reply = commit("{'branches':[{'participant':'a','endpoint':'http://example.com'}]}");
 
         assertThat(reply.expect(ProblemType.ENDPOINT_NOT_ALLOWED).fields()).containsExactly("branches[0].endpoint");
     }
 
     @Test
-    void takesAsManyBranchesAsATransactionMayHave() {
+    void commitAcceptsAtMost128Branches() {
         commit(branches(128)).expect(200);
         commit(branches(129)).expect(ProblemType.TOO_LARGE);
     }
@@ -188,25 +188,25 @@ class DecisionTest {
     }
 
     @Test
-    void abortAnswersTheAbortedTransaction() {
-        answers(Transaction.State.ABORTED, Outcome.ABORTED);
+    void abortReturnsTheAbortedTransaction() {
+        leaderReturns(Transaction.State.ABORTED, Outcome.ABORTED);
 
         assertThat(abort("{'message':'changed my mind'}").expect(200).text("/outcome"))
                 .isEqualTo("ABORTED");
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().argument())
                 .isEqualTo(new AbortReason(AbortReason.Code.INITIATOR, null, "changed my mind"));
     }
 
     @Test
-    void abortPassesOnWhomItNamesAndLeavesOutWhatIsNamedWrongly() {
-        answers(Transaction.State.ABORTED, Outcome.ABORTED);
+    void abortPassesValidBranchesToTheLeaderAndDropsInvalidBranches() {
+        leaderReturns(Transaction.State.ABORTED, Outcome.ABORTED);
 
         abort("{'branches':[{'participant':'a','endpoint':'http://127.0.0.1/a','vote':'no','calls':-1},null,{},"
                         + "{'participant':'b','endpoint':'http://example.com'},{'participant':'b','endpoint':'x'},"
                         + "{'participant':'a','endpoint':'http://127.0.0.1/b'}]}")
                 .expect(200);
 
-        assertThat(group.lastAsked().second())
+        assertThat(group.lastRequest().second())
                 .isEqualTo(List.of(named("a", "http://127.0.0.1/a"), named("a", "http://127.0.0.1/b")));
     }
 
@@ -215,62 +215,62 @@ class DecisionTest {
     }
 
     @Test
-    void abortNamesNoMoreThanATransactionMayHave() {
-        answers(Transaction.State.ABORTED, Outcome.ABORTED);
+    void abortTruncatesItsBranchListToTheLimit() {
+        leaderReturns(Transaction.State.ABORTED, Outcome.ABORTED);
 
         abort(branches(129)).expect(200);
 
-        assertThat(group.lastAsked().second())
+        assertThat(group.lastRequest().second())
                 .asInstanceOf(InstanceOfAssertFactories.LIST)
                 .hasSize(128);
     }
 
     @Test
-    void abortNeedsNoBody() {
-        answers(Transaction.State.ABORTED, Outcome.ABORTED);
+    void abortAcceptsAnEmptyBodyButRejectsAnOverlongMessage() {
+        leaderReturns(Transaction.State.ABORTED, Outcome.ABORTED);
 
         abort("").expect(200);
         abort("{'message':'" + "x".repeat(1025) + "'}").expect(ProblemType.INVALID_REQUEST);
     }
 
     @Test
-    void abortComesTooLateForACommit() {
-        refuses(RequestRefusal.ALREADY_COMMITTED, Transaction.State.COMMITTED, Outcome.COMMITTED);
+    void rejectsAnAbortOfACommittedTransaction() {
+        leaderRejects(RequestRefusal.ALREADY_COMMITTED, Transaction.State.COMMITTED, Outcome.COMMITTED);
         abort("").expect(ProblemType.ALREADY_COMMITTED);
 
-        answers(Transaction.State.COMMITTED, Outcome.COMMITTED);
+        leaderReturns(Transaction.State.COMMITTED, Outcome.COMMITTED);
         abort("").expect(ProblemType.ALREADY_COMMITTED);
     }
 
     @Test
-    void abortIsAcceptedWhileTheDecisionIsInTheHandsOfTheLog() {
-        group.answersNothing();
-        group.shows(transaction(Transaction.State.PREPARING, null));
+    void abortReturns202IfUndecidedAfterTheWaitTime() {
+        group.neverRespond();
+        group.putTransaction(transaction(Transaction.State.PREPARING, null));
 
         abort("").expect(202);
     }
 
     @Test
-    void tellsWhatIsForgottenAndWhatNeverWas() {
-        group.answers(LeaderAnswer.Plain.EXPIRED);
+    void distinguishesAnExpiredTransactionFromANeverIssuedId() {
+        group.respondWith(LeaderAnswer.Plain.EXPIRED);
         commit("").expect(ProblemType.EXPIRED);
         abort("").expect(ProblemType.EXPIRED);
 
-        group.answers(LeaderAnswer.Plain.NEVER_ISSUED);
+        group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
         commit("").expect(ProblemType.NOT_FOUND);
         abort("").expect(ProblemType.NOT_FOUND);
     }
 
     @Test
-    void asksToRepeatWhatANewLeaderIsTakingOver() {
-        refuses(RequestRefusal.ADOPTING, Transaction.State.PREPARING, null);
+    void commitReturnsNotReadyWhileANewLeaderAdoptsTheTransaction() {
+        leaderRejects(RequestRefusal.ADOPTING, Transaction.State.PREPARING, null);
 
         commit("").expect(ProblemType.NOT_READY);
     }
 
     @Test
-    void saysWhenItHasTooMuchToDo() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void returns429WhenTheLeaderIsOverloaded() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         commit("").expect(ProblemType.OVERLOADED);
         abort("").expect(ProblemType.OVERLOADED);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes whose file systems run low: first those of the followers, and then that of the leader. */
+/** Tests a cluster of three nodes that run low on disk space: first the followers, and then the leader. */
 @SystemTest
 class DiskShortageIT {
 
@@ -60,7 +60,7 @@ class DiskShortageIT {
     }
 
     @Test
-    void onlyNewTransactionsAreRejectedUntilAMajorityHasRoom() throws IOException {
+    void rejectsOnlyNewTransactionsUntilAMajorityHasDiskSpace() throws IOException {
         String keyed = beginWithKey().expect(201).text("/id");
         String other = api().post(TRANSACTIONS, LONG_LIVED).expect(201).text("/id");
         long term = log(leader).leadership().term();

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /v1/transactions/{id}/branches}. */
+/** Tests {@code POST /v1/transactions/{id}/branches}, which enlists a branch. */
 @ApiTest
 class EnlistTest {
 
@@ -37,11 +37,11 @@ class EnlistTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        answersEnlisted(true);
+        leaderEnlists(true);
     }
 
-    private void answersEnlisted(boolean created) {
-        group.answers(new LeaderAnswer.Shown(active(List.of(FakeGroup.branch("bank-a"))), created));
+    private void leaderEnlists(boolean created) {
+        group.respondWith(new LeaderAnswer.Shown(active(List.of(FakeGroup.branch("bank-a"))), created));
     }
 
     private Transaction active(List<Transaction.Branch> branches) {
@@ -52,8 +52,8 @@ class EnlistTest {
         return "/v1/transactions/" + id + "/branches";
     }
 
-    private void refuses(RequestRefusal why) {
-        group.answers(new LeaderAnswer.Refused(
+    private void leaderRejects(RequestRefusal why) {
+        group.respondWith(new LeaderAnswer.Refused(
                 why,
                 FakeGroup.transaction(
                         id,
@@ -64,32 +64,32 @@ class EnlistTest {
     }
 
     @Test
-    void answersCreatedWithTheBranch() {
+    void returns201WithTheNewBranch() {
         Api.Reply reply = api.post(path(), BRANCH).expect(201);
 
         assertThat(reply.response().body())
                 .isEqualTo("{\"participant\":\"bank-a\",\"endpoint\":\"http://127.0.0.1:8091/assent/v1/branches\","
                         + "\"fallbackEndpoint\":null,\"state\":\"WORKING\",\"vote\":null,\"attempts\":null,"
                         + "\"lastError\":null}");
-        assertThat(group.lastAsked().argument()).isEqualTo(Member.of("bank-a", "http://127.0.0.1:8091/x"));
+        assertThat(group.lastRequest().argument()).isEqualTo(Member.of("bank-a", "http://127.0.0.1:8091/x"));
     }
 
     @Test
-    void answersOkWhenItIsEnlistedAlready() {
-        answersEnlisted(false);
+    void returns200IfTheBranchIsAlreadyEnlisted() {
+        leaderEnlists(false);
 
         api.post(path(), BRANCH).expect(200);
     }
 
     @Test
-    void passesOnEverythingThatIsKnownOfABranch() {
+    void passesAllBranchFieldsToTheLeader() {
         String full = "{'participant':'bank-a','endpoint':'http://localhost:1/x','fallbackEndpoint':'https://[::1]/y',"
                 + "'protocols':['THREE_PHASE','TWO_PHASE','TWO_PHASE'],'onePhase':true,'token':'k3','calls':2,"
                 + "'vote':'READ_ONLY'}";
 
         api.post(path(), full).expect(201);
 
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().argument())
                 .isEqualTo(new Member(
                         "bank-a",
                         "http://localhost:1/x",
@@ -102,8 +102,8 @@ class EnlistTest {
     }
 
     @Test
-    void refusesWhenCommitOrAbortWasAsked() {
-        refuses(RequestRefusal.NOT_ACTIVE);
+    void rejectsABranchIfTheTransactionIsNoLongerActive() {
+        leaderRejects(RequestRefusal.NOT_ACTIVE);
 
         Api.Reply reply = api.post(path(), BRANCH).expect(ProblemType.NOT_ACTIVE);
 
@@ -113,22 +113,22 @@ class EnlistTest {
     }
 
     @Test
-    void refusesTheSameParticipantWithAnotherEndpoint() {
-        refuses(RequestRefusal.BRANCH_CONFLICT);
+    void rejectsTheSameParticipantWithAnotherEndpoint() {
+        leaderRejects(RequestRefusal.BRANCH_CONFLICT);
 
         api.post(path(), BRANCH).expect(ProblemType.BRANCH_CONFLICT);
     }
 
     @Test
-    void refusesAParticipantThatDoesNotSpeakTheProtocol() {
-        refuses(RequestRefusal.UNSUPPORTED_PROTOCOL);
+    void rejectsAParticipantThatDoesNotSupportTheProtocol() {
+        leaderRejects(RequestRefusal.UNSUPPORTED_PROTOCOL);
 
         api.post(path(), BRANCH).expect(ProblemType.UNSUPPORTED_PROTOCOL);
     }
 
     @Test
-    void refusesABranchTooManyAndSaysHowManyThereMayBe() {
-        group.answers(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
+    void rejectsABranchAboveTheLimitAndStatesTheLimit() {
+        group.respondWith(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
 
         Api.Reply reply = api.post(path(), BRANCH).expect(ProblemType.TOO_LARGE);
 
@@ -146,11 +146,11 @@ class EnlistTest {
                 "http://127.0.0.1.example/x",
                 "http://[fe80::1]/x"
             })
-    void refusesAnEndpointThatItMayNotCall(String endpoint) {
+    void rejectsAnEndpointThatIsNotAllowed(String endpoint) {
         Api.Reply reply = api.post(path(), BRANCH.replace("http://127.0.0.1:8091/x", endpoint));
 
         assertThat(reply.expect(ProblemType.ENDPOINT_NOT_ALLOWED).fields()).containsExactly("endpoint");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @ParameterizedTest
@@ -166,14 +166,14 @@ class EnlistTest {
                 "http://h:70000",
                 "http://127.0.0.1/\u00e4"
             })
-    void refusesAnEndpointThatIsNoUrl(String endpoint) {
+    void rejectsAnEndpointThatIsNotAValidUrl(String endpoint) {
         Api.Reply reply = api.post(path(), BRANCH.replace("http://127.0.0.1:8091/x", endpoint));
 
         assertThat(reply.expect(ProblemType.INVALID_REQUEST).fields()).containsExactly("endpoint");
     }
 
     @Test
-    void checksTheFallbackEndpointToo() {
+    void rejectsAFallbackEndpointThatIsNotAllowed() {
         String body = "{'participant':'a','endpoint':'http://127.0.0.1','fallbackEndpoint':'http://example.com'}";
 
         assertThat(api.post(path(), body)
@@ -200,7 +200,7 @@ class EnlistTest {
                 "'vote':'no'|vote",
                 "'vote':'MAYBE'|vote"
             })
-    void refusesAWrongField(String replacement, String field) {
+    void rejectsAndNamesAnInvalidField(String replacement, String field) {
         String base = replacement.startsWith("'participant'") ? "" : "'participant':'a',";
 
         Api.Reply reply = api.post(path(), "{" + base + replacement + ",'endpoint':'http://127.0.0.1'}");
@@ -209,24 +209,24 @@ class EnlistTest {
     }
 
     @Test
-    void needsParticipantAndEndpoint() {
+    void requiresParticipantAndEndpoint() {
         assertThat(api.post(path(), "{}").expect(ProblemType.INVALID_REQUEST).fields())
                 .containsExactlyInAnyOrder("participant", "endpoint");
         api.post(path(), "").expect(ProblemType.INVALID_REQUEST);
     }
 
     @Test
-    void tellsAnIdThatNobodyIssuedFromOneThatIsForgotten() {
-        group.answers(LeaderAnswer.Plain.NEVER_ISSUED);
+    void distinguishesAnExpiredTransactionFromANeverIssuedId() {
+        group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
         api.post(path(), BRANCH).expect(ProblemType.NOT_FOUND);
 
-        group.answers(LeaderAnswer.Plain.EXPIRED);
+        group.respondWith(LeaderAnswer.Plain.EXPIRED);
         api.post(path(), BRANCH).expect(ProblemType.EXPIRED);
     }
 
     @Test
-    void saysWhenItHasTooMuchToDo() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void returns429WhenTheLeaderIsOverloaded() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         api.post(path(), BRANCH).expect(ProblemType.OVERLOADED);
     }

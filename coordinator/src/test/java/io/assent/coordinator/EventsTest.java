@@ -9,7 +9,7 @@ import io.assent.protocol.api.ProblemType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@code GET /v1/transactions/{id}/events}: what happened to a transaction. */
+/** Tests {@code GET /v1/transactions/{id}/events}, which returns the timeline of a transaction. */
 @ApiTest
 class EventsTest {
 
@@ -26,9 +26,9 @@ class EventsTest {
     }
 
     @Test
-    void tellsWhatItsLeaderHasNotedInItsOrder() {
+    void returnsTheEventsRecordedByTheLeaderInOrder() {
         TransactionId id = group.issue();
-        group.hasNoted(
+        group.putTimeline(
                 id,
                 new Timeline(
                         List.of(
@@ -44,14 +44,14 @@ class EventsTest {
     }
 
     @Test
-    void saysWhenNothingIsKnownOfATransaction() {
+    void returnsAnEmptyIncompleteTimelineIfNoEventsAreKnown() {
         TransactionId before = group.issue(FakeGroup.TERM - 1);
 
         assertThat(events(before).expect(200).response().body()).isEqualTo("{\"events\":[],\"complete\":false}");
     }
 
     @Test
-    void tellsWhatIsForgottenAndWhatNeverWas() {
+    void distinguishesAnExpiredTransactionFromANeverIssuedId() {
         TransactionId future = TransactionId.issue(
                 new TransactionId.Birth(0, FakeGroup.INCARNATION, FakeGroup.TERM, 1_000_000),
                 Protocol.TWO_PHASE,

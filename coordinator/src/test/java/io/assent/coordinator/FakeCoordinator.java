@@ -24,9 +24,9 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 
 /**
- * The coordinator above its runtime: everything but the engine, which is a {@link FakeGroup}; its acceptors have no storage
- * until a test starts them. It is not annotated as a
- * configuration, so that the scan of the real coordinator passes over it.
+ * A coordinator application whose transaction engine is replaced by a {@link FakeGroup}. Its acceptors have no storage
+ * until a test starts them. The class is not annotated as a configuration, so that the real coordinator's component
+ * scan skips it.
  */
 @EnableAutoConfiguration
 @ComponentScan({
@@ -60,7 +60,7 @@ class FakeCoordinator {
         return group;
     }
 
-    /** Made when a test asks for it: only then is the port known. */
+    /** Lazy, because the port is known only after the server has started. */
     @Bean
     @Lazy
     Api api(@LocalServerPort int port) {
@@ -95,7 +95,7 @@ class FakeCoordinator {
         return new InMemoryVersion();
     }
 
-    /** A copy says what was asked for; of what is not applied yet there is none. */
+    /** A fake backup contains only the requested group and index. It fails if that index is not applied yet. */
     @Bean
     Backups backups(FakeGroup fake) {
         return (group, index) -> {
@@ -107,7 +107,7 @@ class FakeCoordinator {
         };
     }
 
-    /** Nothing is sent in these tests: how endpoints stand is told. */
+    /** No messages are delivered, so tests set the status of the endpoints themselves. */
     @Bean
     FakeEndpoints endpoints() {
         return new FakeEndpoints();

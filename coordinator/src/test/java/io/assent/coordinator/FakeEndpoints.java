@@ -3,12 +3,12 @@ package io.assent.coordinator;
 import io.assent.coordinator.leader.Endpoints;
 import java.util.List;
 
-/** Endpoints that stand as a test says. */
+/** Reports the participant endpoints that a test has set. */
 final class FakeEndpoints implements Endpoints {
 
     private volatile List<Endpoint> all = List.of();
 
-    void are(Endpoint... endpoints) {
+    void set(Endpoint... endpoints) {
         all = List.of(endpoints);
     }
 

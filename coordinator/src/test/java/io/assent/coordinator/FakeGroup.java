@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A group whose leader says what a test wants; its applied state is a real one. */
+/** A group that records requests and returns stubbed responses. Its {@link GroupState} is real. */
 final class FakeGroup implements Group {
 
     static final long INCARNATION = 4_711;
@@ -40,9 +40,9 @@ final class FakeGroup implements Group {
     static final long INDEX = 42;
     static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
-    /** What was asked, oldest first. */
-    record Asked(
-            String what,
+    /** A recorded call to the leader. */
+    record Request(
+            String operation,
             @Nullable TransactionId id,
             @Nullable Object argument,
             @Nullable Object second) {}
@@ -50,16 +50,16 @@ final class FakeGroup implements Group {
     private final String self;
     private final List<String> nodes;
     private final AtomicLong sequence = new AtomicLong();
-    private final Map<TransactionId, Transaction> shown = new ConcurrentHashMap<>();
+    private final Map<TransactionId, Transaction> transactions = new ConcurrentHashMap<>();
     private final Map<TransactionId, Timeline> timelines = new ConcurrentHashMap<>();
-    private final List<Asked> asked = new CopyOnWriteArrayList<>();
+    private final List<Request> requests = new CopyOnWriteArrayList<>();
     private final List<Situation> open = new CopyOnWriteArrayList<>();
     private final List<Transaction> ended = new CopyOnWriteArrayList<>();
     private volatile GroupState state = founded();
-    private volatile Supplier<CompletableFuture<LeaderAnswer>> answers = CompletableFuture::new;
+    private volatile Supplier<CompletableFuture<LeaderAnswer>> responses = CompletableFuture::new;
     private volatile Supplier<CompletableFuture<LeaderAnswer>> barrier = CompletableFuture::new;
-    private final List<String> settled = new CopyOnWriteArrayList<>();
-    private final List<String> handedOver = new CopyOnWriteArrayList<>();
+    private final List<String> membershipRequests = new CopyOnWriteArrayList<>();
+    private final List<String> transferTargets = new CopyOnWriteArrayList<>();
     private volatile Log.Members members = new Log.Members(new TreeSet<>(), null);
     private volatile Log.Leadership leadership = new Log.Leadership(TERM, "n1", true);
     private volatile long appliedIndex = INDEX;
@@ -67,34 +67,34 @@ final class FakeGroup implements Group {
     private volatile boolean caughtUp = true;
     private volatile boolean settles;
     private volatile BooleanSupplier winsElection = () -> false;
-    private volatile Runnable whenLookedThrough = () -> {};
+    private volatile Runnable beforeScan = () -> {};
 
-    /** A replica of a group, on this node and these others. */
+    /** Creates the replica on node {@code self} of a group that spans the given nodes. */
     FakeGroup(String self, List<String> nodes) {
         this.self = self;
         this.nodes = nodes;
     }
 
-    /** Forgets what an earlier test left. */
+    /** Clears all stubs and recorded requests, and makes n1 the leader. */
     void reset() {
-        shown.clear();
+        transactions.clear();
         timelines.clear();
-        asked.clear();
+        requests.clear();
         open.clear();
         ended.clear();
         state = founded();
-        answers = CompletableFuture::new;
+        responses = CompletableFuture::new;
         barrier = () -> CompletableFuture.completedFuture(new LeaderAnswer.Barrier(INDEX, TERM));
         leadership = new Log.Leadership(TERM, "n1", true);
-        settled.clear();
-        handedOver.clear();
-        hasMembers(null, "n1");
+        membershipRequests.clear();
+        transferTargets.clear();
+        setMembers(null, "n1");
         appliedIndex = INDEX;
         staleMillis = 0;
         caughtUp = true;
         settles = false;
         winsElection = () -> false;
-        whenLookedThrough = () -> {};
+        beforeScan = () -> {};
     }
 
     private static GroupState founded() {
@@ -105,24 +105,24 @@ final class FakeGroup implements Group {
 
     @Override
     public void settle(TransactionId id) {
-        asked.add(new Asked("settle", id, null, null));
+        requests.add(new Request("settle", id, null, null));
         if (settles) {
             apply(new LogRecord.Learned(id, List.of(), Outcome.ABORTED, 1), leadership.term());
         }
     }
 
-    /** Acceptors can be asked what became of a transaction, and know of no vote. */
-    void findsOut() {
+    /** Makes the recovery of a Paxos Commit transaction find no votes, and so abort it. */
+    void abortOnRecovery() {
         settles = true;
     }
 
-    /** An id that the leader of a term issued. */
+    /** Issues a TWO_PHASE transaction ID in the given term. */
     TransactionId issue(long term) {
         return TransactionId.issue(
                 new TransactionId.Birth(0, INCARNATION, term, sequence.getAndIncrement()), Protocol.TWO_PHASE, 1, KEY);
     }
 
-    /** An id of PAXOS_COMMIT that the leader of this term issued. */
+    /** Issues a PAXOS_COMMIT transaction ID in {@link #TERM}. */
     TransactionId issuePaxos() {
         return TransactionId.issue(
                 new TransactionId.Birth(0, INCARNATION, TERM, sequence.getAndIncrement()),
@@ -131,16 +131,16 @@ final class FakeGroup implements Group {
                 KEY);
     }
 
-    /** An id that the leader of this term issued. */
+    /** Issues a TWO_PHASE transaction ID in {@link #TERM}. */
     TransactionId issue() {
         return issue(TERM);
     }
 
-    void isEmptyReplica() {
+    void clearState() {
         state = new GroupState(0);
     }
 
-    void leads(Log.Leadership newLeadership) {
+    void setLeadership(Log.Leadership newLeadership) {
         leadership = newLeadership;
     }
 
@@ -152,72 +152,72 @@ final class FakeGroup implements Group {
     @Override
     public boolean isLedHere() {
         if (winsElection.getAsBoolean()) {
-            leads(new Log.Leadership(TERM, self, true));
+            setLeadership(new Log.Leadership(TERM, self, true));
         }
         return Group.super.isLedHere();
     }
 
-    void isLedBy(String node) {
-        leads(new Log.Leadership(TERM, node, false));
+    void followLeader(String node) {
+        setLeadership(new Log.Leadership(TERM, node, false));
     }
 
-    void hasNoLeader() {
-        leads(new Log.Leadership(TERM, null, false));
+    void loseLeader() {
+        setLeadership(new Log.Leadership(TERM, null, false));
     }
 
-    /** Every request is answered so. */
-    void answers(LeaderAnswer answer) {
-        answers = () -> CompletableFuture.completedFuture(answer);
+    /** Sets the leader's response to all further requests. */
+    void respondWith(LeaderAnswer answer) {
+        responses = () -> CompletableFuture.completedFuture(answer);
     }
 
-    void answers(LeaderAnswer first, LeaderAnswer later) {
-        answers = () -> {
-            answers(later);
+    void respondWith(LeaderAnswer first, LeaderAnswer later) {
+        responses = () -> {
+            respondWith(later);
             return CompletableFuture.completedFuture(first);
         };
     }
 
-    void answersNothing() {
-        answers = CompletableFuture::new;
+    void neverRespond() {
+        responses = CompletableFuture::new;
     }
 
-    void barrierAnswers(@Nullable LeaderAnswer answer) {
+    void respondToBarrierWith(@Nullable LeaderAnswer answer) {
         barrier = () -> answer == null ? new CompletableFuture<>() : CompletableFuture.completedFuture(answer);
     }
 
-    void shows(Transaction transaction) {
-        shown.put(transaction.id(), transaction);
+    void putTransaction(Transaction transaction) {
+        transactions.put(transaction.id(), transaction);
     }
 
-    /** This is what the leader has noted of a transaction. */
-    void hasNoted(TransactionId id, Timeline timeline) {
+    /** Sets the events that the leader has recorded for a transaction. */
+    void putTimeline(TransactionId id, Timeline timeline) {
         timelines.put(id, timeline);
     }
 
-    /** The leader has this one in its table; what else is open stands in the log. */
-    void hasOpen(Situation situation) {
+    /** Adds an open transaction that is in the leader's memory but not in the log. */
+    void addOpen(Situation situation) {
         open.add(situation);
     }
 
-    /** Whoever looks through what is open does this first. */
-    void whenLookedThrough(Runnable action) {
-        whenLookedThrough = action;
+    /** Sets an action that runs before each scan of the open transactions. */
+    void beforeScan(Runnable action) {
+        beforeScan = action;
     }
 
-    /** The leader remembers this one. */
-    void hasEnded(Transaction transaction) {
+    /** Adds a finished transaction that is still in the leader's memory. */
+    void addEnded(Transaction transaction) {
         ended.add(transaction);
     }
 
-    void hasApplied(long index) {
+    void setAppliedIndex(long index) {
         appliedIndex = index;
     }
 
-    void isStale(long millis) {
+    void setStaleMillis(long millis) {
         staleMillis = millis;
     }
 
-    void isReplaying() {
+    void startReplay() {
         caughtUp = false;
     }
 
@@ -225,20 +225,20 @@ final class FakeGroup implements Group {
         state.apply(record, term);
     }
 
-    /** Entries of a later term are applied, so what is absent is dead (U1). */
-    void hasSeenTerm(long term) {
+    /** Advances the applied term, which proves that unlogged transactions of earlier terms have aborted (U1). */
+    void advanceTerm(long term) {
         state.advance(term);
     }
 
-    List<Asked> asked() {
-        return asked;
+    List<Request> requests() {
+        return requests;
     }
 
-    Asked lastAsked() {
-        return asked.getLast();
+    Request lastRequest() {
+        return requests.getLast();
     }
 
-    /** A transaction in a state, without branches. */
+    /** Creates a transaction without branches. */
     static Transaction transaction(TransactionId id, Transaction.State transactionState, @Nullable Outcome outcome) {
         return transaction(id, transactionState, outcome, null, List.of());
     }
@@ -275,10 +275,10 @@ final class FakeGroup implements Group {
                 null);
     }
 
-    private CompletableFuture<LeaderAnswer> ask(
-            String what, @Nullable TransactionId id, @Nullable Object argument, @Nullable Object second) {
-        asked.add(new Asked(what, id, argument, second));
-        return answers.get();
+    private CompletableFuture<LeaderAnswer> recordRequest(
+            String operation, @Nullable TransactionId id, @Nullable Object argument, @Nullable Object second) {
+        requests.add(new Request(operation, id, argument, second));
+        return responses.get();
     }
 
     @Override
@@ -288,44 +288,44 @@ final class FakeGroup implements Group {
 
     @Override
     public CompletableFuture<LeaderAnswer> begin(Begin begin) {
-        return ask("begin", null, begin, null);
+        return recordRequest("begin", null, begin, null);
     }
 
     @Override
     public CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int most) {
-        return ask("enlist", id, member, null);
+        return recordRequest("enlist", id, member, null);
     }
 
     @Override
     public CompletableFuture<LeaderAnswer> commit(
             TransactionId id, @Nullable List<CommitMember> branches, Await await) {
-        return ask("commit", id, branches, await);
+        return recordRequest("commit", id, branches, await);
     }
 
     @Override
     public CompletableFuture<LeaderAnswer> abort(TransactionId id, AbortReason reason, List<CommitMember> branches) {
-        return ask("abort", id, reason, branches);
+        return recordRequest("abort", id, reason, branches);
     }
 
     @Override
     public void release(TransactionId id) {
-        var unused = ask("release", id, null, null);
+        var unused = recordRequest("release", id, null, null);
     }
 
     @Override
     public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
-        return ask("resolve", id, resolution, null);
+        return recordRequest("resolve", id, resolution, null);
     }
 
     @Override
     public CompletableFuture<LeaderAnswer> barrier() {
-        asked.add(new Asked("barrier", null, null, null));
+        requests.add(new Request("barrier", null, null, null));
         return barrier.get();
     }
 
     @Override
     public @Nullable Transaction show(TransactionId id) {
-        return shown.get(id);
+        return transactions.get(id);
     }
 
     @Override
@@ -335,7 +335,7 @@ final class FakeGroup implements Group {
 
     @Override
     public Stream<Listed> open() {
-        whenLookedThrough.run();
+        beforeScan.run();
         boolean led = leadership.ready();
         return Stream.concat(
                         led ? open.stream() : Stream.empty(),
@@ -361,7 +361,7 @@ final class FakeGroup implements Group {
         return OutcomeReader.read(state, leadership.ready() ? new Table() : null, id);
     }
 
-    /** Of the leader's term; it holds what is shown. */
+    /** The leader's table for its current term, which holds the stubbed transactions. */
     private final class Table implements OutcomeReader.BirthTable {
         @Override
         public long term() {
@@ -375,7 +375,7 @@ final class FakeGroup implements Group {
 
         @Override
         public boolean contains(TransactionId id) {
-            return shown.containsKey(id);
+            return transactions.containsKey(id);
         }
     }
 
@@ -401,27 +401,27 @@ final class FakeGroup implements Group {
 
     @Override
     public int openTransactions() {
-        return shown.size();
+        return transactions.size();
     }
 
-    /** What the log answers about its members. */
-    void hasMembers(@Nullable String obstacle, String... replicas) {
+    /** Sets the log's response to membership requests. */
+    void setMembers(@Nullable String obstacle, String... replicas) {
         members = new Log.Members(new TreeSet<>(List.of(replicas)), obstacle);
     }
 
-    /** What the log was asked about its members: a node and its replica. */
-    List<String> settled() {
-        return settled;
+    /** Returns the recorded membership requests, each as a node and its replica. */
+    List<String> membershipRequests() {
+        return membershipRequests;
     }
 
-    /** To whom the leadership was to go. */
-    List<String> handedOver() {
-        return handedOver;
+    /** Returns the target nodes of the requested leadership transfers. */
+    List<String> transferTargets() {
+        return transferTargets;
     }
 
     @Override
     public void handOver(Predicate<String> to) {
-        nodes.stream().filter(to).forEach(handedOver::add);
+        nodes.stream().filter(to).forEach(transferTargets::add);
     }
 
     @Override
@@ -429,7 +429,7 @@ final class FakeGroup implements Group {
         handOver(any -> true);
     }
 
-    /** The log below. */
+    /** Returns the group's fake log. */
     Log log() {
         return new FakeLog();
     }
@@ -489,7 +489,7 @@ final class FakeGroup implements Group {
 
         @Override
         public CompletionStage<Members> settle(String node, @Nullable String replica) {
-            settled.add(node + " " + replica);
+            membershipRequests.add(node + " " + replica);
             return CompletableFuture.completedFuture(members);
         }
     }

@@ -16,14 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Begin, commit and abort are answered in the same way whether Spring MVC brings them or the fast path. */
+/** Tests that the fast path and Spring MVC return the same responses to begin, commit and abort requests. */
 @ApiTest
 class FastPathTest {
 
-    /** Any query leads past the fast path. */
-    private static final String BY_SPRING = "?way=mvc";
+    /** A request with a query string bypasses the fast path. */
+    private static final String VIA_MVC = "?way=mvc";
 
-    private static final List<String> EVERY_TIME_ANOTHER = List.of("date", "content-length", "transfer-encoding");
+    private static final List<String> VARYING_HEADERS = List.of("date", "content-length", "transfer-encoding");
 
     private final FakeGroup group;
     private final Api api;
@@ -55,11 +55,11 @@ class FastPathTest {
 
     @ParameterizedTest
     @MethodSource("answers")
-    void answersAreTheSame(LeaderAnswer answer) {
-        group.answers(answer);
+    void fastPathAndSpringMvcRespondAlikeToEachLeaderResult(LeaderAnswer answer) {
+        group.respondWith(answer);
         for (String path : paths()) {
-            compare(path, "{}");
-            compare(path, "");
+            assertSameResponse(path, "{}");
+            assertSameResponse(path, "");
         }
     }
 
@@ -75,10 +75,10 @@ class FastPathTest {
                 "null",
                 "{} {}"
             })
-    void refusalsAreTheSame(String body) {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void fastPathAndSpringMvcRejectInvalidBodiesAlike(String body) {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
         for (String path : paths()) {
-            compare(path, body);
+            assertSameResponse(path, body);
         }
     }
 
@@ -87,9 +87,9 @@ class FastPathTest {
         return List.of("/v1/transactions", transaction + "/commit", transaction + "/abort");
     }
 
-    private void compare(String path, String body) {
+    private void assertSameResponse(String path, String body) {
         Api.Reply fast = api.post(path, body);
-        Api.Reply slow = api.post(path + BY_SPRING, body);
+        Api.Reply slow = api.post(path + VIA_MVC, body);
         assertThat(fast.status()).as(path + " " + body).isEqualTo(slow.status());
         assertThat(headers(fast)).as(path + " " + body).isEqualTo(headers(slow));
         assertThat(fast.response().body()).isEqualTo(slow.response().body());
@@ -98,7 +98,7 @@ class FastPathTest {
     private static Map<String, List<String>> headers(Api.Reply reply) {
         Map<String, List<String>> headers =
                 new TreeMap<>(reply.response().headers().map());
-        EVERY_TIME_ANOTHER.forEach(headers::remove);
+        VARYING_HEADERS.forEach(headers::remove);
         headers.replace("retry-after", List.of("a random pause"));
         return headers;
     }

@@ -34,7 +34,7 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestConstructor;
 
-/** Any node answers any request: one that does not lead passes it on, one hop. The other node is played here. */
+/** Tests that a follower forwards requests to the leader, at most one hop. WireMock simulates the leader. */
 @SpringBootTest(
         classes = FakeCoordinator.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
@@ -86,7 +86,7 @@ class ForwardingTest {
         OTHER.resetAll();
         timeoutExtender.setEnabled(true);
         group.reset();
-        group.isLedBy("n2");
+        group.followLeader("n2");
         id = group.issue();
     }
 
@@ -98,7 +98,7 @@ class ForwardingTest {
     }
 
     @Test
-    void passesARequestOnToTheLeaderAndItsAnswerBackAsItIs() {
+    void forwardsARequestToTheLeaderAndReturnsTheResponseUnchanged() {
         OTHER.stubFor(post("/v1/transactions")
                 .willReturn(aResponse()
                         .withStatus(201)
@@ -123,11 +123,11 @@ class ForwardingTest {
                         .withHeader("Idempotency-Key", equalTo("k"))
                         .withHeader("Content-Type", equalTo("application/json"))
                         .withRequestBody(equalTo("{\"name\":\"a\"}")));
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void passesOnRefusalsAndTheQueryToo() {
+    void forwardsTheQueryStringAndReturnsTheLeadersErrorResponse() {
         OTHER.stubFor(get(urlPathEqualTo("/v1/transactions/" + id))
                 .willReturn(aResponse()
                         .withStatus(410)
@@ -142,7 +142,7 @@ class ForwardingTest {
     }
 
     @Test
-    void neverPassesOnWhatWasPassedOn() {
+    void neverForwardsAnAlreadyForwardedRequest() {
         OTHER.stubFor(any(anyUrl()).willReturn(aResponse().withStatus(200)));
 
         Api.Reply reply = send("/v1/transactions/" + id + "/commit", "{}", "Assent-Forwarded", "1")
@@ -159,7 +159,7 @@ class ForwardingTest {
     }
 
     @Test
-    void refusesWhatIsWrongWithoutAskingAnybody() {
+    void rejectsAnInvalidRequestWithoutForwarding() {
         send("/v1/transactions", "{'timeout':'x'}").expect(ProblemType.INVALID_REQUEST);
         send("/v1/transactions/x/commit", "").expect(ProblemType.MALFORMED_ID);
 
@@ -167,7 +167,7 @@ class ForwardingTest {
     }
 
     @Test
-    void triesAgainWhenTheOtherNodeIsNotReadyYet() {
+    void retriesWhenTheLeaderReturns503() {
         OTHER.stubFor(post(anyUrl())
                 .inScenario("election")
                 .willReturn(aResponse().withStatus(503))
@@ -179,7 +179,7 @@ class ForwardingTest {
     }
 
     @Test
-    void bringsTheRefusalBackWhenTheOtherNodeStaysSo() {
+    void returnsTheLeaders503WhenAllRetriesFail() {
         OTHER.stubFor(post(anyUrl())
                 .willReturn(aResponse()
                         .withStatus(503)
@@ -192,9 +192,9 @@ class ForwardingTest {
     }
 
     @Test
-    void takesTheRequestOverWhenItBecomesLeaderItself() {
+    void handlesTheRequestLocallyAfterBecomingLeaderBetweenRetries() {
         OTHER.stubFor(post(anyUrl()).willReturn(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER)));
-        group.answers(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
         group.becomeLeaderWhen(() -> !OTHER.getAllServeEvents().isEmpty());
 
         send("/v1/transactions", "").expect(201);
@@ -202,7 +202,7 @@ class ForwardingTest {
     }
 
     @Test
-    void aFollowerAnswersAFactItselfAndAsksTheLeaderOnlyForItsReason() {
+    void followerReturnsALoggedAbortAndNeedsTheLeaderOnlyForTheReason() {
         group.apply(new LogRecord.Aborted(id), FakeGroup.TERM);
         OTHER.stubFor(get(anyUrl()).willReturn(aResponse().withFault(Fault.EMPTY_RESPONSE)));
         assertThat(send("/v1/transactions/" + id, "GET").expect(200).text("/outcome"))
@@ -214,7 +214,7 @@ class ForwardingTest {
     }
 
     @Test
-    void looksUpWhatItCannotProveAtTheLeader() {
+    void lookupForwardsOnlyBranchesWithoutALocallyKnownOutcome() {
         TransactionId proven = group.issue();
         group.apply(new LogRecord.Aborted(proven), FakeGroup.TERM);
         String answer = "{\"outcomes\":[{\"transaction\":\"" + id
@@ -235,7 +235,7 @@ class ForwardingTest {
     }
 
     @Test
-    void believesNoAnswerToAnotherQuestion() {
+    void lookupIgnoresALeaderResponseForADifferentTransaction() {
         OTHER.stubFor(post("/v1/outcomes/lookup")
                 .willReturn(okJson("{\"outcomes\":[{\"transaction\":\"t\",\"branch\":\"a\",\"outcome\":\"COMMITTED\"}],"
                         + "\"horizons\":[]}")));
@@ -246,7 +246,7 @@ class ForwardingTest {
     }
 
     @Test
-    void showsTheClusterAsItsNodesSeeIt() {
+    void clusterStatusMergesTheViewsOfAllNodes() {
         OTHER.stubFor(get("/v1/cluster")
                 .willReturn(okJson("{\"nodes\":[{\"id\":\"n1\",\"url\":\"x\",\"state\":\"UNKNOWN\",\"version\":null},"
                         + "{\"id\":\"n2\",\"url\":\"y\",\"state\":\"UP\",\"version\":\"9.9\",\"later\":1}],"
@@ -272,7 +272,7 @@ class ForwardingTest {
     }
 
     @Test
-    void findsTransactionsWhereTheyAreLed() {
+    void searchIncludesTransactionsLedByAnotherNode() {
         OTHER.stubFor(get(urlPathEqualTo("/v1/transactions"))
                 .willReturn(okJson("{\"leads\":[0],\"found\":{\"more\":true,\"transactions\":[{\"id\":\"" + id
                         + "\",\"state\":\"ACTIVE\",\"group\":0,\"term\":7,"
@@ -290,7 +290,7 @@ class ForwardingTest {
     }
 
     @Test
-    void tellsWhatTheLeaderOfATransactionHasNoted() {
+    void timelineIncludesEventsRecordedByTheRemoteLeader() {
         OTHER.stubFor(get(urlPathEqualTo("/v1/transactions/" + id + "/events"))
                 .willReturn(okJson("{\"status\":\"PENDING\",\"complete\":true,\"events\":[{\"later\":1,"
                         + "\"at\":\"2026-01-31T12:00:00.000Z\",\"node\":\"n2\",\"type\":\"BEGUN\"}]}")));
@@ -304,7 +304,7 @@ class ForwardingTest {
     }
 
     @Test
-    void asksOthersForWhatItCanReadWhateverTheCallerAccepts() {
+    void csvSearchDoesNotForwardTheAcceptHeader() {
         OTHER.stubFor(get(urlPathEqualTo("/v1/transactions"))
                 .withHeader("Accept", containing("csv"))
                 .willReturn(aResponse().withStatus(406)));
@@ -322,7 +322,7 @@ class ForwardingTest {
     }
 
     @Test
-    void namesTheNodesThatDidNotTellWhatTheyKnow() {
+    void listsNodesThatFailOrTimeOutAsMissing() {
         OTHER.stubFor(get(anyUrl()).willReturn(aResponse().withStatus(404)));
         for (String path : new String[] {"/v1/transactions", "/v1/participants", "/v1/activity"}) {
             Api.Reply reply = send(path, "GET").expect(200);
@@ -338,7 +338,7 @@ class ForwardingTest {
     }
 
     @Test
-    void demandsTheSecretForEverythingButProbesAndTheDescription() {
+    void requiresTheSecretExceptForHealthProbesAndTheOpenApiDocument() {
         for (String header : new String[] {"", "Bearer x", "Basic " + SECRET, "Bearer " + SECRET + "0", SECRET}) {
             String[] headers = header.isEmpty() ? new String[0] : new String[] {"Authorization", header};
             Api.Reply reply = api.post("/v1/transactions", "", headers).expect(ProblemType.UNAUTHENTICATED);

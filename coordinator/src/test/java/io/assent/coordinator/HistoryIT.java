@@ -15,10 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** A coordinator that was restarted has nothing in memory, and still tells what happened to finished transactions. */
+/** Tests that a restarted coordinator serves finished transactions and their events from its history file. */
 class HistoryIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @TempDir
     private Path directory;
@@ -38,7 +38,7 @@ class HistoryIT {
     }
 
     private static String commit(Api api) {
-        await().atMost(PATIENCE).until(() -> api.post("/v1/transactions", "").status() == 201);
+        await().atMost(TIMEOUT).until(() -> api.post("/v1/transactions", "").status() == 201);
         String id = api.post("/v1/transactions", "{'name':'transfer','labels':{'order':'17'}}")
                 .expect(201)
                 .text("/id");
@@ -49,15 +49,15 @@ class HistoryIT {
     @Test
     void finishedTransactionsAreFoundAfterARestart() {
         String id;
-        String told;
+        String events;
         try (ConfigurableApplicationContext coordinator = start()) {
             id = commit(api(coordinator));
-            told = api(coordinator)
+            events = api(coordinator)
                     .get("/v1/transactions/" + id + "/events")
                     .expect(200)
                     .response()
                     .body();
-            assertThat(told).contains("BEGUN", "COMMIT_ASKED", "DECIDED", "\"complete\":true");
+            assertThat(events).contains("BEGUN", "COMMIT_ASKED", "DECIDED", "\"complete\":true");
         }
         try (ConfigurableApplicationContext coordinator = start()) {
             Api api = api(coordinator);
@@ -66,7 +66,7 @@ class HistoryIT {
                             .expect(200)
                             .response()
                             .body())
-                    .isEqualTo(told);
+                    .isEqualTo(events);
             Api.Reply found = api.get("/v1/transactions?name=transfer&label=order:17&outcome=COMMITTED")
                     .expect(200);
             assertThat(found.text("/transactions/0/id")).isEqualTo(id);
@@ -74,10 +74,10 @@ class HistoryIT {
         }
     }
 
-    /** The outcomes of another cluster are as unknown as those that are too old, and its history can be read. */
+    /** Copies the history to a new cluster, for which the transaction counts as expired. */
     @Test
     @SystemTest
-    void theConsoleShowsWhatTheLogHasForgotten() throws IOException {
+    void consoleShowsEventsFromTheHistoryForAnExpiredTransaction() throws IOException {
         Optional<Path> program = Chromium.program();
         assumeTrue(program.isPresent(), "skipped: needs the Debian package chromium");
         String id;
@@ -89,7 +89,7 @@ class HistoryIT {
         try (ConfigurableApplicationContext coordinator = start(other);
                 Chromium browser = new Chromium(program.orElseThrow(), directory.resolve("profile"))) {
             Api api = api(coordinator);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> api.get("/v1/transactions/" + id).status() == 410);
 
             browser.open(api.url() + "/console/#/transactions/" + id);

@@ -13,7 +13,7 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.springframework.test.context.TestPropertySource;
 
-/** A cluster that takes no participant's YES from its initiator. */
+/** Tests a cluster that is configured to ignore the votes that an initiator includes in its commit request. */
 @ApiTest
 @TestPropertySource(properties = "assent.votes.handed-over=ignore")
 class IgnoredVotesTest {
@@ -27,9 +27,9 @@ class IgnoredVotesTest {
     }
 
     @Test
-    void aHandedOverYesCountsForNothingAndANoStillCounts() {
+    void ignoresYesAndReadOnlyVotesInACommitRequestButKeepsNo() {
         TransactionId id = group.issue();
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of()), false));
 
         api.post(
@@ -38,14 +38,14 @@ class IgnoredVotesTest {
                                 + "{'participant':'c','vote':'NO'}]}")
                 .expect(200);
 
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().argument())
                 .asInstanceOf(InstanceOfAssertFactories.list(CommitMember.class))
                 .extracting(CommitMember::vote)
                 .containsExactly(null, null, Vote.NO);
     }
 
     @Test
-    void theClusterTellsThatHandedOverVotesAreIgnored() {
+    void clusterStatusReportsThatHandedOverVotesAreIgnored() {
         assertThat(api.get("/v1/cluster").expect(200).text("/handedOverVotes")).isEqualTo("ignore");
     }
 }

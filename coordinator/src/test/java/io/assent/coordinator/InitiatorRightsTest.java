@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.context.TestPropertySource;
 
-/** An initiator's own transactions are those whose id it knows, and it learns only the ids that it began. */
+/** Tests that an initiator can use any transaction whose ID it knows, but cannot discover the IDs of other clients. */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -43,7 +43,7 @@ class InitiatorRightsTest {
     @BeforeEach
     void committed() {
         id = group.issue();
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), false));
     }
 
@@ -52,13 +52,13 @@ class InitiatorRightsTest {
     }
 
     private @Nullable String keyOfBegin() {
-        return group.lastAsked().argument() instanceof Group.Begin begin ? begin.key() : null;
+        return group.lastRequest().argument() instanceof Group.Begin begin ? begin.key() : null;
     }
 
-    /** Keys can be guessed, and a repeated begin is answered with the id. */
+    /** Keys can be guessed, and a repeated begin request returns the transaction ID. */
     @ParameterizedTest
     @ValueSource(strings = {"/v1/transactions", "/v1/transactions?way=mvc", "/v1/batch"})
-    void nobodyGetsTheTransactionOfAnotherByItsKey(String path) {
+    void idempotencyKeysAreScopedToTheClient(String path) {
         String body = path.equals("/v1/batch") ? "{'requests':[{'begin':{},'key':'order-17'}]}" : "{}";
 
         post(path, body, SHOP).expect(200);
@@ -68,7 +68,7 @@ class InitiatorRightsTest {
     }
 
     @Test
-    void whoeverKnowsTheIdMayDecideAndNobodyCanSearchForIt() {
+    void initiatorCanCommitAKnownTransactionIdButCannotSearch() {
         post("/v1/transactions/" + id + "/commit", "{'branches':[]}", TRAVEL).expect(200);
 
         api.get("/v1/transactions", "Authorization", "Bearer " + TRAVEL).expect(ProblemType.FORBIDDEN);

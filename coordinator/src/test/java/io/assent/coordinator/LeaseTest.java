@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /v1/leases} and {@code POST /v1/leases/release}. */
+/** Tests {@code POST /v1/leases}, which begins transactions in advance, and {@code POST /v1/leases/release}. */
 @ApiTest
 class LeaseTest {
 
@@ -26,14 +26,14 @@ class LeaseTest {
 
     @Test
     void beginsEachTransactionWithTheLeaseAddedToItsTimeout() {
-        group.answers(
+        group.respondWith(
                 new LeaderAnswer.Shown(FakeGroup.transaction(group.issue(), Transaction.State.ACTIVE, null), true));
 
         api.post("/v1/leases", "{'begin':{'name':'order','timeout':'2s'},'count':3}")
                 .expect(201);
 
-        assertThat(group.asked())
-                .map(asked -> (Group.Begin) asked.argument())
+        assertThat(group.requests())
+                .map(request -> (Group.Begin) request.argument())
                 .hasSize(3)
                 .allSatisfy(begin -> {
                     assertThat(begin.timeoutMillis()).isEqualTo(2_500);
@@ -53,21 +53,21 @@ class LeaseTest {
     void rejectsAnInvalidLease(String body) {
         api.post("/v1/leases", body).expect(ProblemType.INVALID_REQUEST);
 
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
     void reportsTheRejectionOfAnOverloadedLeader() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         api.post("/v1/leases", "{'count':2}").expect(ProblemType.OVERLOADED);
     }
 
     @Test
-    void releasesNothingOfAnInvalidList() {
+    void rejectsAnInvalidReleaseRequestWithoutReleasingAnyTransaction() {
         api.post(RELEASE, "{'transactions':[]}").expect(ProblemType.INVALID_REQUEST);
         api.post(RELEASE, "{'transactions':['" + group.issue() + "',null]}").expect(ProblemType.MALFORMED_ID);
 
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The API accepts the common spellings of durations, enum values and label values. */
+/** Tests that the API accepts the common spellings of durations, enum values and label values. */
 @ApiTest
 class LenientInputTest {
 
@@ -40,20 +40,20 @@ class LenientInputTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
     }
 
     /** Sends a keyed begin through the fast path, Spring MVC and a batch, and checks that all three agree. */
     private Group.Begin begin(String body) {
         api.post(PATH, body, "Idempotency-Key", "k").expect(201);
-        Group.Begin begin = (Group.Begin) group.lastAsked().argument();
+        Group.Begin begin = (Group.Begin) group.lastRequest().argument();
         api.post(PATH + "?way=mvc", body, "Idempotency-Key", "k").expect(201);
-        assertThat(group.lastAsked().argument()).isEqualTo(begin);
+        assertThat(group.lastRequest().argument()).isEqualTo(begin);
         assertThat(api.post("/v1/batch", "{'requests':[{'key':'k','begin':" + body + "}]}")
                         .text("/status"))
                 .isEqualTo("201");
-        assertThat(group.lastAsked().argument()).isEqualTo(begin);
+        assertThat(group.lastRequest().argument()).isEqualTo(begin);
         return begin;
     }
 
@@ -76,7 +76,7 @@ class LenientInputTest {
                         .response()
                         .body())
                 .contains(ProblemType.INVALID_REQUEST.urn(), "30s");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
@@ -124,8 +124,8 @@ class LenientInputTest {
                 api.post(PATH + "/" + id + "/commit", "{'await':'decision','wait':'5s','branches':[" + branch + "]}");
 
         assertThat(reply.expect(200).text("/protocol")).isEqualTo("TWO_PHASE");
-        assertThat(group.lastAsked().second()).isEqualTo(Group.Await.DECISION);
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().second()).isEqualTo(Group.Await.DECISION);
+        assertThat(group.lastRequest().argument())
                 .isEqualTo(List.of(new CommitMember(
                         "a", null, null, List.of(Protocol.THREE_PHASE), false, null, null, Vote.READ_ONLY)));
     }
@@ -135,12 +135,12 @@ class LenientInputTest {
         api.post(PATH + "/" + id + "/resolution", "{'branch':'a','outcome':'aborted','by':'anna','reason':'lost'}")
                 .expect(200);
 
-        assertThat(((Group.Resolution) group.lastAsked().argument()).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(((Group.Resolution) group.lastRequest().argument()).outcome()).isEqualTo(Outcome.ABORTED);
     }
 
     @Test
     void queryParametersAcceptOtherSpellings() {
-        group.shows(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
+        group.putTransaction(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
 
         assertThat(api.get(PATH + "/" + id + "?consistency=LOCAL").expect(200).header("Assent-Consistency"))
                 .contains("local");

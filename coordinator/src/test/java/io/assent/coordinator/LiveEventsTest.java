@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code GET /v1/events}: what happens, as it happens. */
+/** Tests {@code GET /v1/events}, which streams transaction events as they occur. */
 @ApiTest
 class LiveEventsTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final FakeGroup group;
     private final Api api;
@@ -42,7 +42,7 @@ class LiveEventsTest {
         return client.send(HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.ofLines());
     }
 
-    private TransactionId happens(Outcome outcome, Timeline.Event... events) {
+    private TransactionId publish(Outcome outcome, Timeline.Event... events) {
         TransactionId id = group.issue();
         Transaction.State state =
                 outcome == Outcome.COMMITTED ? Transaction.State.COMMITTED : Transaction.State.ABORTED;
@@ -51,7 +51,7 @@ class LiveEventsTest {
     }
 
     @Test
-    void tellsWhatTheFiltersLetThroughAndNothingWhileNobodyWatches() throws Exception {
+    void streamsMatchingEventsOnlyWhileAClientIsSubscribed() throws Exception {
         try (HttpClient client = HttpClient.newHttpClient()) {
             assertThat(live.isHeard()).isFalse();
             HttpResponse<Stream<String>> answer = watch(client, "?outcome=ABORTED");
@@ -62,8 +62,8 @@ class LiveEventsTest {
                         .startsWith("text/event-stream");
                 assertThat(live.isHeard()).isTrue();
 
-                happens(Outcome.COMMITTED, new Timeline.Event(1_769_860_800_000L, Timeline.Type.DECIDED, null, null));
-                TransactionId id = happens(
+                publish(Outcome.COMMITTED, new Timeline.Event(1_769_860_800_000L, Timeline.Type.DECIDED, null, null));
+                TransactionId id = publish(
                         Outcome.ABORTED,
                         new Timeline.Event(1_769_860_800_000L, Timeline.Type.VOTED, "bank-a", "NO"),
                         new Timeline.Event(1_769_860_800_001L, Timeline.Type.ABORTED, null, null));
@@ -75,11 +75,11 @@ class LiveEventsTest {
                 assertThat(read.next()).contains("\"type\":\"ABORTED\"");
             }
         }
-        await().atMost(PATIENCE).until(() -> !live.isHeard());
+        await().atMost(TIMEOUT).until(() -> !live.isHeard());
     }
 
     @Test
-    void refusesWhatOnlyASearchCanTell() {
+    void rejectsFiltersThatOnlyASearchSupports() {
         for (String filter : List.of("attention=ANY", "olderThan=PT1S", "from=2026-01-31T12:00:00Z", "limit=5")) {
             assertThat(api.get("/v1/events?" + filter)
                             .expect(ProblemType.INVALID_REQUEST)
@@ -89,7 +89,7 @@ class LiveEventsTest {
     }
 
     @Test
-    void refusesMoreWatchersThanItCanServe() throws Exception {
+    void rejectsSubscribersAboveTheLimit() throws Exception {
         try (HttpClient client = HttpClient.newHttpClient()) {
             for (int i = 0; i < 16; i++) {
                 assertThat(watch(client, "").statusCode()).isEqualTo(200);
@@ -98,6 +98,6 @@ class LiveEventsTest {
             api.get("/v1/events").expect(ProblemType.OVERLOADED);
             client.shutdownNow();
         }
-        await().atMost(PATIENCE).until(() -> !live.isHeard());
+        await().atMost(TIMEOUT).until(() -> !live.isHeard());
     }
 }

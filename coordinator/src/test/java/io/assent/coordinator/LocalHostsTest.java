@@ -21,7 +21,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.mock.env.MockEnvironment;
 
-/** A node without a secret serves only its own machine, and no web page from elsewhere. */
+/** Tests that a node without a secret rejects requests whose Host or Origin header is not local. */
 @ApiTest
 class LocalHostsTest {
 
@@ -69,7 +69,7 @@ class LocalHostsTest {
     }
 
     @Test
-    void consoleOnThisMachineIsServed() {
+    void acceptsARequestFromTheNodesOwnOrigin() {
         api.get("/v1/participants", "Origin", api.url()).expect(200);
     }
 

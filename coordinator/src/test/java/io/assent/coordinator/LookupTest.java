@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 
-/** {@code POST /v1/outcomes/lookup}. */
+/** Tests {@code POST /v1/outcomes/lookup}, through which participants query the outcomes of branches. */
 @ApiTest
 class LookupTest {
 
@@ -55,12 +55,12 @@ class LookupTest {
 
     private TransactionId active() {
         TransactionId id = group.issue();
-        group.shows(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
+        group.putTransaction(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
         return id;
     }
 
     @Test
-    void answersInTheOrderAskedAndRepeatsWhatWasAsked() {
+    void returnsOutcomesInRequestOrderWithTheirTransactionAndBranch() {
         TransactionId committed = committed();
         TransactionId active = active();
         TransactionId presumed = group.issue();
@@ -80,7 +80,7 @@ class LookupTest {
     }
 
     @Test
-    void l2OnlyAYesVoterAmongTheMembersIsCommitted() {
+    void reportsCommittedOnlyForMembersThatVotedYes_L2() {
         TransactionId id = committed();
 
         assertThat(lookUp(branch(id, "a"), branch(id, "reader"), branch(id, "stranger")))
@@ -99,7 +99,7 @@ class LookupTest {
     }
 
     @Test
-    void anIdOfThisIncarnationWithAWrongCodeIsAborted() {
+    void reportsAForgedTransactionIdAsAborted() {
         byte[] otherKey = new byte[IncarnationKey.LENGTH];
         otherKey[0] = 1;
         TransactionId forged = TransactionId.issue(
@@ -112,7 +112,7 @@ class LookupTest {
     }
 
     @Test
-    void anotherIncarnationAndAnUnknownGroupAreExpired() {
+    void reportsIdsOfAnotherIncarnationOrAnUnknownGroupAsExpired() {
         TransactionId before = TransactionId.issue(
                 new TransactionId.Birth(0, FakeGroup.INCARNATION - 1, 1, 0), Protocol.TWO_PHASE, 1, FakeGroup.KEY);
         TransactionId elsewhere = TransactionId.issue(
@@ -122,25 +122,25 @@ class LookupTest {
     }
 
     @Test
-    void anEmptyReplicaProvesNothing() {
+    void replicaWithoutDataReportsPending() {
         TransactionId id = group.issue();
-        group.isEmptyReplica();
-        group.hasNoLeader();
+        group.clearState();
+        group.loseLeader();
 
         assertThat(lookUp(branch(id, "a"))).containsExactly("PENDING");
     }
 
     @Test
-    void answersWithoutALeaderWhatItCanProve() {
+    void withoutALeaderReturnsLoggedOutcomesAndOtherwisePending() {
         TransactionId committed = committed();
         TransactionId active = active();
-        group.hasNoLeader();
+        group.loseLeader();
 
         assertThat(lookUp(branch(committed, "a"), branch(active, "a"))).containsExactly("COMMITTED", "PENDING");
     }
 
     @Test
-    void tellsTheHorizonBelowWhichEverythingIsForgotten() {
+    void returnsTheRetentionHorizonWithAnExpiredOutcome() {
         TransactionId id = group.issue();
         Horizon horizon = Horizon.of(id);
         group.apply(new LogRecord.Forgotten(horizon, new BirthMark(1, horizon)), FakeGroup.TERM);
@@ -148,14 +148,14 @@ class LookupTest {
         Api.Reply reply =
                 api.post(PATH, "{'branches':[" + branch(id, "a") + "]}").expect(200);
 
-        String told = reply.text("/horizons/0");
+        String reportedHorizon = reply.text("/horizons/0");
         assertThat(reply.text("/outcomes/0/outcome")).isEqualTo("EXPIRED");
-        assertThat(told).startsWith(id.incarnationText()).isGreaterThanOrEqualTo(id.toString());
-        assertThat(told).isLessThan(group.issue().toString());
+        assertThat(reportedHorizon).startsWith(id.incarnationText()).isGreaterThanOrEqualTo(id.toString());
+        assertThat(reportedHorizon).isLessThan(group.issue().toString());
     }
 
     @Test
-    void asksAboutAtMostAThousandBranches() {
+    void acceptsAtMostAThousandBranches() {
         String most =
                 IntStream.range(0, 1_000).mapToObj(i -> branch("x", "b" + i)).collect(Collectors.joining(","));
 
@@ -164,7 +164,7 @@ class LookupTest {
     }
 
     @Test
-    void namesWhatIsMissing() {
+    void rejectsAnIncompleteRequestAndNamesTheMissingFields() {
         assertThat(api.post(PATH, "{}").expect(ProblemType.INVALID_REQUEST).fields())
                 .containsExactly("branches");
         api.post(PATH, "").expect(ProblemType.INVALID_REQUEST);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
 
-/** What a node that has lost its data asks of the leaders of its groups. */
+/** Tests {@code POST /v1/cluster/members}, through which a node that has lost its data replaces its replicas. */
 @ApiTest
 class MembersTest {
 
@@ -20,19 +20,19 @@ class MembersTest {
     }
 
     @Test
-    void tellsTheMembersWhenTheyAreWhatWasAskedFor() {
-        group.hasMembers(null, "n1", "n2");
+    void returnsTheGroupsMembersAfterRemovingOrAddingAReplica() {
+        group.setMembers(null, "n1", "n2");
 
         Api.Reply left = api.post(PATH, "{'group':0,'node':'n1'}").expect(200);
         api.post(PATH, "{'group':0,'node':'n1','replica':'n1~0123456789'}").expect(200);
 
         assertThat(left.response().body()).isEqualTo("{\"group\":0,\"members\":[\"n1\",\"n2\"],\"obstacle\":null}");
-        assertThat(group.settled()).containsExactly("n1 null", "n1 n1~0123456789");
+        assertThat(group.membershipRequests()).containsExactly("n1 null", "n1 n1~0123456789");
     }
 
     @Test
-    void tellsWhatIsInTheWay() {
-        group.hasMembers("n2 has been heard of", "n1", "n2");
+    void returnsTheReasonWhenAMembershipChangeIsBlocked() {
+        group.setMembers("n2 has been heard of", "n1", "n2");
 
         Api.Reply reply = api.post(PATH, "{'group':0,'node':'n1'}").expect(200);
 
@@ -41,7 +41,7 @@ class MembersTest {
     }
 
     @Test
-    void namesTheFieldThatIsWrong() {
+    void rejectsAnUnknownGroupOrNodeAndNamesTheField() {
         assertThat(api.post(PATH, "{'group':1,'node':'n1'}")
                         .expect(ProblemType.INVALID_REQUEST)
                         .fields())
@@ -56,15 +56,15 @@ class MembersTest {
                 .containsExactly("node");
         api.post(PATH, "").expect(ProblemType.INVALID_REQUEST);
 
-        assertThat(group.settled()).isEmpty();
+        assertThat(group.membershipRequests()).isEmpty();
     }
 
     @Test
-    void onlyALeaderChangesThem() {
-        group.hasNoLeader();
+    void membershipChangeFailsWithNoQuorumWithoutALeader() {
+        group.loseLeader();
 
         api.post(PATH, "{'group':0,'node':'n1'}").expect(ProblemType.NO_QUORUM);
 
-        assertThat(group.settled()).isEmpty();
+        assertThat(group.membershipRequests()).isEmpty();
     }
 }

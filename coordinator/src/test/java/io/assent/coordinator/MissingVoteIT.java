@@ -14,7 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.web.server.LocalServerPort;
 
-/** A client whose transaction aborts for want of a vote reads what the coordinator knows of the reason. */
+/** Tests that a transaction that aborts because of a missing vote reports how the participant's endpoint failed. */
 class MissingVoteIT extends SingleNodeFixture {
 
     private final Delivery delivery;
@@ -24,28 +24,28 @@ class MissingVoteIT extends SingleNodeFixture {
         this.delivery = delivery;
     }
 
-    /** What endpoints do instead of replying, and what is said of it. */
-    private static Map<String, String> troubles() {
-        Map<String, String> troubles = new LinkedHashMap<>();
-        troubles.put(
-                answering("/nobody", aResponse().withStatus(404)), "returned HTTP 404: no participant is listening");
-        troubles.put(answering("/secret", aResponse().withStatus(401)), "returned HTTP 401: it was sent no secret");
-        troubles.put(answering("/moved", aResponse().withStatus(302)), "returned HTTP 302: redirects are not followed");
-        troubles.put(answering("/page", aResponse().withBody("<html>")), "not JSON of the form {\"replies\":[...]}");
-        troubles.put(
-                answering("/empty", okJson("{\"replies\":[]}")), "returned HTTP 200 without a reply to this message");
-        troubles.put(answering("/slow", aResponse().withFixedDelay(60_000)), "has not responded to a request for ");
-        troubles.put("http://127.0.0.1:" + Ports.free() + "/", "refused the connection (");
-        return troubles;
+    /** Returns the URLs of failing endpoints, each with the expected description of its failure. */
+    private static Map<String, String> failures() {
+        Map<String, String> failures = new LinkedHashMap<>();
+        failures.put(
+                endpointReturning("/nobody", aResponse().withStatus(404)), "returned HTTP 404: no participant is listening");
+        failures.put(endpointReturning("/secret", aResponse().withStatus(401)), "returned HTTP 401: it was sent no secret");
+        failures.put(endpointReturning("/moved", aResponse().withStatus(302)), "returned HTTP 302: redirects are not followed");
+        failures.put(endpointReturning("/page", aResponse().withBody("<html>")), "not JSON of the form {\"replies\":[...]}");
+        failures.put(
+                endpointReturning("/empty", okJson("{\"replies\":[]}")), "returned HTTP 200 without a reply to this message");
+        failures.put(endpointReturning("/slow", aResponse().withFixedDelay(60_000)), "has not responded to a request for ");
+        failures.put("http://127.0.0.1:" + Ports.free() + "/", "refused the connection (");
+        return failures;
     }
 
-    private static String answering(String path, ResponseDefinitionBuilder answer) {
+    private static String endpointReturning(String path, ResponseDefinitionBuilder answer) {
         return participant.endpoint(path, answer);
     }
 
     @Test
-    void aVoteThatIsMissingSaysWhatItsEndpointDid() {
-        troubles().forEach((endpoint, did) -> {
+    void abortReasonDescribesTheEndpointFailureThatPreventedAVote() {
+        failures().forEach((endpoint, expectedMessage) -> {
             String id = commitWith(endpoint);
             String path = "/v1/transactions/" + id;
             advanceToDeadline(id, () -> {
@@ -53,18 +53,18 @@ class MissingVoteIT extends SingleNodeFixture {
                 assertThat(current.text("/branches/0/vote")).isEqualTo("YES");
                 String problem = delivery.obstacle(endpoint);
                 assertThat(problem == null ? current.text("/branches/1/lastError") : problem)
-                        .contains(did);
+                        .contains(expectedMessage);
             });
             Api.Reply reply = api.post(path + "/commit", "{'await':'DECISION'}").expect(ProblemType.TRANSACTION_ABORTED);
             assertThat(reply.text("/reason/code")).isEqualTo("UNREACHABLE");
             assertThat(reply.text("/reason/branch")).isEqualTo("lost");
             assertThat(reply.text("/reason/message"))
-                    .contains("No vote arrived before the deadline. Its endpoint " + endpoint + " ", did);
+                    .contains("No vote arrived before the deadline. Its endpoint " + endpoint + " ", expectedMessage);
             assertThat(api.get(path).text("/branches/1/lastError")).startsWith("Its endpoint " + endpoint);
         });
     }
 
-    /** Asks for commit of one branch that votes, and one at this endpoint. */
+    /** Requests the commit of a healthy branch and a branch at the given endpoint. */
     private String commitWith(String endpoint) {
         String id = begin();
         api.post(

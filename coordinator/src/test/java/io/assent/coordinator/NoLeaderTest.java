@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node without a leader for the group holds a request, tries by itself, and then says that it may be repeated. */
+/** Tests that a node without a leader holds and retries a request, and then returns a retryable error. */
 @ApiTest
 class NoLeaderTest {
 
@@ -35,9 +35,9 @@ class NoLeaderTest {
     }
 
     @Test
-    void aHeldRequestIsAnsweredAsSoonAsThereIsALeader() {
-        group.hasNoLeader();
-        group.answers(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+    void waitingRequestSucceedsOnceALeaderIsElected() {
+        group.loseLeader();
+        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
         AtomicInteger leadershipChecks = new AtomicInteger();
         group.becomeLeaderWhen(() -> leadershipChecks.incrementAndGet() > 1);
 
@@ -47,43 +47,43 @@ class NoLeaderTest {
     }
 
     @Test
-    void aLeaderThatJustLostItsTermIsTriedAgain() {
-        group.answers(
+    void retriesARequestAfterALeaderChange() {
+        group.respondWith(
                 LeaderAnswer.Plain.LEADER_CHANGED,
                 new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
 
         api.post("/v1/transactions", "").expect(201);
 
-        assertThat(group.asked()).hasSize(2);
+        assertThat(group.requests()).hasSize(2);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/branches", "/commit", "/abort"})
-    void afterTheHoldItSaysThatTheSameRequestMayBeRepeated(String action) {
-        group.hasNoLeader();
+    void enlistCommitAndAbortFailWithARetryableErrorIfNoLeaderIsElected(String action) {
+        group.loseLeader();
         String body = action.equals("/branches") ? "{'participant':'a','endpoint':'http://127.0.0.1'}" : "{}";
 
         Api.Reply reply = api.post("/v1/transactions/" + id + action, body).expect(ProblemType.NO_QUORUM);
 
         assertThat(reply.text("/detail")).contains("Retry the same request");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void aBeginWithoutALeaderMayBeRepeated() {
-        group.hasNoLeader();
+    void beginFailsWithARetryableErrorIfNoLeaderIsElected() {
+        group.loseLeader();
 
         Api.Reply reply = api.post("/v1/transactions", "").expect(ProblemType.NO_QUORUM);
 
         assertThat(reply.text("/detail")).contains("Retry the same request");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void aDecisionStandsWithoutALeader() {
+    void returnsALoggedCommitDecisionWithoutALeader() {
         Member member = Member.of("a", "http://127.0.0.1:1").withVote(Vote.YES);
         group.apply(new LogRecord.Decided(id, List.of(member), 1), FakeGroup.TERM);
-        group.hasNoLeader();
+        group.loseLeader();
 
         api.post("/v1/transactions/" + id + "/commit", "").expect(200);
         api.post("/v1/transactions/" + id + "/commit", "{'branches':[{'participant':'b'}]}")
@@ -92,10 +92,10 @@ class NoLeaderTest {
     }
 
     @Test
-    void anAbortIsKnownWithoutALeaderTooOnceALaterTermIsApplied() {
+    void reportsAnUnloggedTransactionOfAnEarlierTermAsAbortedWithoutALeader() {
         TransactionId lost = group.issue(FakeGroup.TERM - 1);
-        group.hasSeenTerm(FakeGroup.TERM);
-        group.hasNoLeader();
+        group.advanceTerm(FakeGroup.TERM);
+        group.loseLeader();
 
         Api.Reply reply = api.post("/v1/transactions/" + lost + "/commit", "").expect(ProblemType.TRANSACTION_ABORTED);
 

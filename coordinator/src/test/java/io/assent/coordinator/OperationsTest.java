@@ -16,7 +16,7 @@ import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.micrometer.metrics.test.autoconfigure.AutoConfigureMetrics;
 
-/** Health, metrics, the cluster and the description of the API. */
+/** Tests the routes for health, metrics, cluster status and the OpenAPI document. */
 @ApiTest
 @AutoConfigureMetrics
 class OperationsTest {
@@ -32,23 +32,23 @@ class OperationsTest {
     }
 
     @Test
-    void isReadyOnceItsGroupsHaveCaughtUpAndStaysSoWithoutALeader() {
-        group.isReplaying();
+    void readinessRequiresACaughtUpLogButNoLeader() {
+        group.startReplay();
         api.get("/actuator/health/readiness").expect(503);
         api.get("/actuator/health/liveness").expect(200);
 
         group.reset();
-        group.hasNoLeader();
+        group.loseLeader();
         api.get("/actuator/health/readiness").expect(200);
     }
 
     @Test
-    void clusterHealthTellsWhoLeads() {
+    void clusterHealthNamesTheLeaderAndIsDownWithoutALeader() {
         Api.Reply reply = api.get("/actuator/health/cluster").expect(200);
         assertThat(reply.text("/components/groups/components/group-0/details/leader"))
                 .isEqualTo("n1");
 
-        group.hasNoLeader();
+        group.loseLeader();
         assertThat(api.get("/actuator/health/cluster").expect(503).text("/status"))
                 .isEqualTo("DOWN");
     }
@@ -61,7 +61,7 @@ class OperationsTest {
     }
 
     @Test
-    void metricNamesAreAContract() {
+    void exportsPrometheusMetricsUnderTheirReleasedNames() {
         TransactionId id = group.issue();
         Member member = Member.of("a", "http://127.0.0.1:1").withVote(Vote.YES);
         group.apply(new LogRecord.Decided(id, List.of(member), 1), FakeGroup.TERM);
@@ -80,17 +80,17 @@ class OperationsTest {
     }
 
     @Test
-    void onlyTheLeaderTellsWhatIsOwed() {
+    void followerReportsZeroPendingBranches() {
         Member member = Member.of("a", "http://127.0.0.1:1").withVote(Vote.YES);
         group.apply(new LogRecord.Decided(group.issue(), List.of(member), 1), FakeGroup.TERM);
-        group.isLedBy("n2");
+        group.followLeader("n2");
 
         assertThat(api.get("/actuator/prometheus").expect(200).response().body())
                 .contains("assent_branches_pending{group=\"0\"} 0.0");
     }
 
     @Test
-    void showsTheClusterOfOneNode() {
+    void clusterStatusShowsASingleNodeAsUpAndLeading() {
         Api.Reply reply = api.get("/v1/cluster").expect(200);
 
         assertThat(reply.text("/nodes/0/id")).isEqualTo("n1");
@@ -102,7 +102,7 @@ class OperationsTest {
     }
 
     @Test
-    void tellsTheKeyOfEachNode() {
+    void returnsThePublicKeyOfEachNode() {
         Api.Reply reply = api.get("/v1/keys").expect(200);
 
         assertThat(reply.text("/keys/0/node")).isEqualTo("n1");
@@ -112,13 +112,13 @@ class OperationsTest {
     }
 
     @Test
-    void showsTheSlotTable() {
+    void slotTableAssignsAllSlotsToTheOnlyGroup() {
         assertThat(api.get("/v1/cluster/slots").expect(200).response().body())
                 .isEqualTo("{\"version\":1,\"slots\":[{\"from\":0,\"to\":16383,\"group\":0}]}");
     }
 
     @Test
-    void describesEveryPathThatIsNotBetweenNodesAndTheProblems() {
+    void openApiDocumentListsEveryPublicPathWithItsErrorResponses() {
         Api.Reply reply = api.get("/v3/api-docs").expect(200);
 
         assertThat(reply.body().path("paths").propertyNames())

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.context.TestPropertySource;
 
-/** An operator with a secret of her own resolves in her name, and in no other. */
+/** Tests that an authenticated operator can resolve a branch only under their own name. */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -39,7 +39,7 @@ class OperatorNameTest {
     @BeforeEach
     void committed() {
         id = group.issue();
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(
                         id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of(FakeGroup.branch("bank-b"))),
                 false));
@@ -55,19 +55,19 @@ class OperatorNameTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ",'by':null", ",'by':''", ",'by':'anna'"})
-    void herNameIsFilledIn(String by) {
+    void resolutionDefaultsToTheNameOfTheAuthenticatedOperator(String by) {
         resolve(by).expect(200);
 
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().argument())
                 .isEqualTo(new Group.Resolution("bank-b", Outcome.ABORTED, "anna", "the disk is gone", "anna"));
     }
 
     @Test
-    void anotherNameIsRefused() {
+    void rejectsAResolutionUnderAnotherOperatorsName() {
         Api.Reply refused = resolve(",'by':'berta'").expect(ProblemType.INVALID_REQUEST);
 
         assertThat(refused.text("/errors/0/field")).isEqualTo("by");
         assertThat(refused.text("/errors/0/message")).startsWith("must be \"anna\"");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 }

@@ -24,7 +24,7 @@ import org.springframework.boot.tomcat.TomcatWebServer;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
 
-/** A node whose server has more requests than it may take. */
+/** Tests a node that has too many concurrent requests. Blocked tasks on Tomcat's executor simulate the load. */
 @ApiTest
 class OverloadTest {
 
@@ -52,14 +52,14 @@ class OverloadTest {
     }
 
     @Test
-    void refusesToBeginAndGoesOnCommitting() {
+    void overloadedNodeRejectsBeginButAcceptsCommit() {
         TransactionId id = group.issue();
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
-        CompletableFuture<Boolean> relief = new CompletableFuture<>();
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
         try {
             for (int i = 0; i < PERMITS * 7 / 8; i++) {
-                server.execute(relief::join);
+                server.execute(unblock::join);
             }
 
             Api.Reply refused = api.post("/v1/transactions", "{}").expect(ProblemType.OVERLOADED);
@@ -68,30 +68,30 @@ class OverloadTest {
                             .response()
                             .body())
                     .contains(ProblemType.OVERLOADED.urn());
-            assertThat(group.asked()).isEmpty();
+            assertThat(group.requests()).isEmpty();
             api.post("/v1/transactions/" + id + "/commit", "{}").expect(200);
         } finally {
-            relief.complete(true);
+            unblock.complete(true);
         }
         awaitRecovery();
     }
 
     @Test
-    void rejectsABeginWithoutReadingItAndRecordsItAsSpringWould() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void rejectsABeginBeforeParsingItsBodyAndCountsItInTheHttpMetrics() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
         long before = rejectedBegins();
         api.post("/v1/transactions", "{}").expect(ProblemType.OVERLOADED);
         await().atMost(Duration.ofMinutes(1)).until(() -> rejectedBegins() == before + 1);
 
-        CompletableFuture<Boolean> relief = new CompletableFuture<>();
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
         try {
             for (int i = 0; i < PERMITS * 7 / 8; i++) {
-                server.execute(relief::join);
+                server.execute(unblock::join);
             }
             api.post("/v1/transactions", "not JSON").expect(ProblemType.OVERLOADED);
             api.post("/v1/leases", "not JSON").expect(ProblemType.OVERLOADED);
         } finally {
-            relief.complete(true);
+            unblock.complete(true);
         }
 
         assertThat(rejectedBegins()).isEqualTo(before + 2);
@@ -100,15 +100,15 @@ class OverloadTest {
     }
 
     @Test
-    void answersProbesWhenAllPermitsAreTaken() {
+    void servesHealthProbesButRejectsCommitsWhenAllPermitsAreTaken() {
         TransactionId id = group.issue();
-        CompletableFuture<Boolean> relief = new CompletableFuture<>();
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
         AtomicInteger running = new AtomicInteger();
         try {
             for (int i = 0; i < PERMITS; i++) {
                 server.execute(() -> {
                     running.incrementAndGet();
-                    relief.join();
+                    unblock.join();
                 });
             }
             await().atMost(Duration.ofMinutes(1)).until(() -> running.get() == PERMITS);
@@ -119,9 +119,9 @@ class OverloadTest {
 
             assertThat(commit.join().expect(ProblemType.OVERLOADED).text("/detail"))
                     .contains("The request had no effect");
-            assertThat(group.asked()).isEmpty();
+            assertThat(group.requests()).isEmpty();
         } finally {
-            relief.complete(true);
+            unblock.complete(true);
         }
         awaitRecovery();
     }
@@ -132,7 +132,7 @@ class OverloadTest {
         Counter rejections =
                 meters.get("assent.batch.rejections").tag("status", status).counter();
         double before = rejections.count();
-        group.answers(answer);
+        group.respondWith(answer);
 
         String begins = "{'requests':[{'begin':{}},{'begin':{'timeout':'never'}},{'begin':{}}]}";
         assertThat(api.post("/v1/batch", begins).status()).isEqualTo(200);
@@ -151,7 +151,7 @@ class OverloadTest {
     }
 
     private void awaitRecovery() {
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(group.issue(), Transaction.State.COMMITTED, Outcome.COMMITTED), true));
         await().atMost(Duration.ofMinutes(1))
                 .pollDelay(Duration.ZERO)

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.context.TestPropertySource;
 
-/** What a participant may do with a secret of its own: speak for itself, and nothing else. */
+/** Tests that a client with the PARTICIPANT role can act only for its own participant IDs. */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -44,7 +44,7 @@ class ParticipantRightsTest {
         return api.post(path, body, "Authorization", "Bearer " + SECRET);
     }
 
-    private static void assertNames(Api.Reply refused, String right) {
+    private static void assertForbidden(Api.Reply refused, String right) {
         assertThat(refused.text("/detail"))
                 .contains("The client \"bank\" is not permitted to")
                 .contains(right);
@@ -56,7 +56,7 @@ class ParticipantRightsTest {
         String other = own.replace("bank-b", "shop");
 
         post("/v1/outcomes/lookup", "{'branches':[" + own + "]}").expect(200);
-        assertNames(
+        assertForbidden(
                 post("/v1/outcomes/lookup", "{'branches':[" + own + "," + other + "]}")
                         .expect(ProblemType.FORBIDDEN),
                 "\"shop\"");
@@ -65,18 +65,18 @@ class ParticipantRightsTest {
     @Test
     void enlistsItselfOnly() {
         String branch = "{'participant':'bank-a','endpoint':'http://127.0.0.1:1/assent'}";
-        group.answers(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.ACTIVE, null, null, List.of(FakeGroup.branch("bank-a"))),
                 true));
 
         post("/v1/transactions/" + id + "/branches", branch).expect(201);
-        assertNames(
+        assertForbidden(
                 post("/v1/transactions/" + id + "/branches", branch.replace("bank-a", "shop"))
                         .expect(ProblemType.FORBIDDEN),
                 "\"shop\"");
     }
 
-    /** An own vote comes as far as the acceptor, which has no storage in this test. */
+    /** A permitted vote reaches the acceptor, which is not ready because it has no storage in this test. */
     @Test
     void votesForItselfOnly() {
         String transaction = group.issuePaxos().toString();
@@ -85,7 +85,7 @@ class ParticipantRightsTest {
                 + "{'participant':'shop','endpoint':'http://127.0.0.1:1/b'}]}]}";
 
         post("/v1/acceptor/votes", votes).expect(ProblemType.NOT_READY);
-        assertNames(
+        assertForbidden(
                 post("/v1/acceptor/votes", votes.replace("'branch':'bank-a'", "'branch':'shop'"))
                         .expect(ProblemType.FORBIDDEN),
                 "\"shop\"");
@@ -93,26 +93,26 @@ class ParticipantRightsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/v1/transactions", "/v1/transactions/ID/commit", "/v1/transactions/ID/abort"})
-    void neitherBeginsNorDecides(String path) {
-        assertNames(post(path.replace("ID", id.toString()), "{}").expect(ProblemType.FORBIDDEN), "the role INITIATOR");
-        assertThat(group.asked()).isEmpty();
+    void cannotBeginCommitOrAbort(String path) {
+        assertForbidden(post(path.replace("ID", id.toString()), "{}").expect(ProblemType.FORBIDDEN), "the role INITIATOR");
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void resolvesNothing() {
-        String told = "{'branch':'bank-a','outcome':'ABORTED','by':'anna','reason':'lost'}";
+    void cannotResolveABranch() {
+        String resolution = "{'branch':'bank-a','outcome':'ABORTED','by':'anna','reason':'lost'}";
 
-        assertNames(
-                post("/v1/transactions/" + id + "/resolution", told).expect(ProblemType.FORBIDDEN),
+        assertForbidden(
+                post("/v1/transactions/" + id + "/resolution", resolution).expect(ProblemType.FORBIDDEN),
                 "the role OPERATOR");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
-    /** Not even about its own branches: a seal or a promise binds the acceptor for all. */
+    /** A seal or a promise affects all branches, so a participant may not request one even for its own. */
     @ParameterizedTest
     @ValueSource(strings = {"seals", "relays", "promises", "acceptances", "unlearned", "reports"})
-    void doesNotSpeakAsACoordinator(String call) {
-        assertNames(post("/v1/acceptor/" + call, "{}").expect(ProblemType.FORBIDDEN), "the role NODE");
-        assertNames(post("/v1/cluster/members", "{}").expect(ProblemType.FORBIDDEN), "the role NODE");
+    void cannotCallRoutesReservedForNodes(String call) {
+        assertForbidden(post("/v1/acceptor/" + call, "{}").expect(ProblemType.FORBIDDEN), "the role NODE");
+        assertForbidden(post("/v1/cluster/members", "{}").expect(ProblemType.FORBIDDEN), "the role NODE");
     }
 }

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every problem type that a coordinator can answer is named by a test of its API. */
+/** Tests that every problem type that a coordinator can return is expected by an API test. */
 class ProblemCoverageTest {
 
-    /** Answered by participants, and tested with them. */
+    /** Only participants return these types, and the SDK's tests cover them. */
     private static final Set<ProblemType> OF_PARTICIPANTS = EnumSet.of(
             ProblemType.TRANSACTION_REQUIRED,
             ProblemType.BRANCH_PREPARED,
@@ -29,7 +29,7 @@ class ProblemCoverageTest {
 
     @ParameterizedTest
     @EnumSource(ProblemType.class)
-    void isNamedByATestOfTheApi(ProblemType type) {
+    void everyCoordinatorProblemTypeIsExpectedByAnApiTest(ProblemType type) {
         boolean elsewhere = OF_PARTICIPANTS.contains(type);
 
         assertThat(isNamed(type) || elsewhere)
@@ -38,7 +38,7 @@ class ProblemCoverageTest {
     }
 
     @Test
-    void theCoordinatorAnswersNoProblemOfParticipants() {
+    void noCoordinatorTestExpectsAParticipantProblemType() {
         assertThat(OF_PARTICIPANTS).noneMatch(ProblemCoverageTest::isNamed);
     }
 

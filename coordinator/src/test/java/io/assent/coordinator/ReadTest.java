@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code GET /v1/transactions/{id}}: rules U1 to U5 and the levels of reading. */
+/** Tests {@code GET /v1/transactions/{id}}: the consistency levels, and rules U1 to U5 for unknown transactions. */
 @ApiTest
 class ReadTest {
 
@@ -44,45 +44,45 @@ class ReadTest {
         return api.get("/v1/transactions/" + id + query);
     }
 
-    private void isActive() {
-        group.shows(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
+    private void givenActive() {
+        group.putTransaction(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
     }
 
     /** The log holds the decision; the branch has not acknowledged. */
-    private void isCommitted() {
+    private void givenCommitted() {
         Member member = Member.of("bank-a", "http://127.0.0.1:8091").withVote(Vote.YES);
         group.apply(new LogRecord.Decided(id, List.of(member), 1), FakeGroup.TERM);
     }
 
     @Test
-    void isLinearizableUnlessAskedOtherwise() {
-        isActive();
+    void readIsLinearizableByDefault() {
+        givenActive();
 
         Api.Reply reply = read("").expect(200);
 
         assertThat(reply.text("/state")).isEqualTo("ACTIVE");
         assertThat(reply.header("Assent-Consistency")).contains("linearizable");
         assertThat(reply.header("Assent-Staleness")).contains("PT0S");
-        assertThat(group.asked()).extracting(FakeGroup.Asked::what).containsExactly("barrier");
+        assertThat(group.requests()).extracting(FakeGroup.Request::operation).containsExactly("barrier");
     }
 
     @Test
-    void asksNobodyWhenAnAnswerOfAnyAgeWillDo() {
-        isActive();
-        group.isStale(1_500);
+    void localReadSkipsTheLeadershipCheckAndReportsItsStaleness() {
+        givenActive();
+        group.setStaleMillis(1_500);
 
         Api.Reply reply = read("?consistency=local").expect(200);
 
         assertThat(reply.header("Assent-Consistency")).contains("local");
         assertThat(reply.header("Assent-Staleness")).contains("PT1.5S");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void aFreshFollowerAnswersABoundedRead() {
-        isActive();
-        group.isLedBy("n2");
-        group.isStale(1_999);
+    void upToDateFollowerServesABoundedRead() {
+        givenActive();
+        group.followLeader("n2");
+        group.setStaleMillis(1_999);
 
         Api.Reply reply = read("?consistency=bounded").expect(200);
 
@@ -91,27 +91,27 @@ class ReadTest {
     }
 
     @Test
-    void aStaleFollowerRefusesABoundedReadWhenNoLeaderAnswers() {
-        isActive();
-        group.isLedBy("n2");
-        group.isStale(2_001);
+    void staleFollowerRejectsABoundedReadIfTheLeaderIsUnreachable() {
+        givenActive();
+        group.followLeader("n2");
+        group.setStaleMillis(2_001);
 
         read("?consistency=bounded").expect(ProblemType.NO_QUORUM);
     }
 
     @Test
-    void aLeaderMakesSureOfItselfBeforeItAnswersABoundedRead() {
-        isActive();
+    void leaderConfirmsItsLeadershipBeforeABoundedRead() {
+        givenActive();
 
         read("?consistency=bounded").expect(200);
 
-        assertThat(group.asked()).extracting(FakeGroup.Asked::what).containsExactly("barrier");
+        assertThat(group.requests()).extracting(FakeGroup.Request::operation).containsExactly("barrier");
     }
 
     @Test
-    void withoutAQuorumSaysThatAnOlderAnswerCanBeHad() {
-        isActive();
-        group.barrierAnswers(null);
+    void readWithoutAQuorumFailsAndSuggestsLocalConsistency() {
+        givenActive();
+        group.respondToBarrierWith(null);
 
         assertThat(read("").expect(ProblemType.NO_QUORUM).text("/detail")).contains("consistency=local");
         read("?consistency=local").expect(200);
@@ -119,19 +119,19 @@ class ReadTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"linearizable", "bounded", "local"})
-    void answersACommitAtOnceAtAnyReplica(String level) {
-        isCommitted();
-        group.hasNoLeader();
+    void returnsALoggedCommitWithoutALeaderAtEveryConsistencyLevel(String level) {
+        givenCommitted();
+        group.loseLeader();
 
         Api.Reply reply = read("?consistency=" + level).expect(200);
 
         assertThat(reply.text("/outcome")).isEqualTo("COMMITTED");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void answersAnAbortWithItsReason() {
-        group.shows(FakeGroup.transaction(
+    void returnsAnAbortedTransactionWithItsReason() {
+        group.putTransaction(FakeGroup.transaction(
                 id,
                 Transaction.State.ABORTED,
                 Outcome.ABORTED,
@@ -147,10 +147,10 @@ class ReadTest {
     }
 
     @Test
-    void u1AnyReplicaKnowsThatAnAbsentTransactionOfAnEarlierTermIsAborted() {
+    void anyReplicaReportsAnUnloggedTransactionOfAnEarlierTermAsAborted_U1() {
         id = group.issue(FakeGroup.TERM - 1);
-        group.hasSeenTerm(FakeGroup.TERM);
-        group.hasNoLeader();
+        group.advanceTerm(FakeGroup.TERM);
+        group.loseLeader();
 
         Api.Reply reply = read("").expect(200);
 
@@ -160,14 +160,14 @@ class ReadTest {
     }
 
     @Test
-    void u2TheLeaderOfItsTermKnowsThatAnAbsentTransactionIsAborted() {
+    void leaderPresumesAbortForAnUnknownTransactionOfItsOwnTerm_U2() {
         Api.Reply reply = read("").expect(200);
 
         assertThat(reply.text("/reason/code")).isEqualTo("PRESUMED");
     }
 
     @Test
-    void u2TheLeaderOfItsTermKnowsThatItNeverIssuedAnId() {
+    void leaderReturnsNotFoundForANeverIssuedIdOfItsOwnTerm_U2() {
         TransactionId tooHigh = TransactionId.issue(
                 new TransactionId.Birth(0, FakeGroup.INCARNATION, FakeGroup.TERM, 4_000_000_000L),
                 Protocol.TWO_PHASE,
@@ -180,28 +180,28 @@ class ReadTest {
     }
 
     @Test
-    void u4AnotherIncarnationIsExpiredAndNeverAborted() {
+    void transactionOfAnotherIncarnationIsExpiredRatherThanAborted_U4() {
         id = TransactionId.issue(
                 new TransactionId.Birth(0, FakeGroup.INCARNATION + 1, 1, 0), Protocol.TWO_PHASE, 1, FakeGroup.KEY);
-        group.hasSeenTerm(FakeGroup.TERM);
+        group.advanceTerm(FakeGroup.TERM);
 
         read("").expect(ProblemType.EXPIRED);
         read("?consistency=local").expect(ProblemType.EXPIRED);
     }
 
     @Test
-    void u4WhatIsAtTheHorizonIsExpiredAndNeverAborted() {
+    void transactionAtTheRetentionHorizonIsExpiredRatherThanAborted_U4() {
         Horizon horizon = Horizon.of(id);
         group.apply(new LogRecord.Forgotten(horizon, new BirthMark(1, horizon)), FakeGroup.TERM);
-        group.hasSeenTerm(FakeGroup.TERM);
+        group.advanceTerm(FakeGroup.TERM);
 
         read("").expect(ProblemType.EXPIRED);
         read("?consistency=local").expect(ProblemType.EXPIRED);
     }
 
     @Test
-    void u5WhatThisNodeCannotTellIsPending() {
-        group.isLedBy("n2");
+    void followerReportsAnUnknownTransactionAsPending_U5() {
+        group.followLeader("n2");
 
         Api.Reply reply = read("?consistency=local").expect(202);
 
@@ -211,49 +211,49 @@ class ReadTest {
     }
 
     @Test
-    void q4ALinearizableReadHasItFoundOutWhatBecameOfATransactionOfAcceptors() {
+    void onlyALinearizableReadRecoversAPaxosTransactionOfAnEarlierTerm_Q4() {
         id = group.issuePaxos();
-        group.leads(new Log.Leadership(FakeGroup.TERM + 1, "n1", true));
-        group.findsOut();
+        group.setLeadership(new Log.Leadership(FakeGroup.TERM + 1, "n1", true));
+        group.abortOnRecovery();
 
         assertThat(read("?consistency=bounded").expect(202).text("/state")).isEqualTo("PENDING");
         assertThat(read("?consistency=local").expect(202).text("/state")).isEqualTo("PENDING");
-        assertThat(group.asked()).extracting(FakeGroup.Asked::what).doesNotContain("settle");
+        assertThat(group.requests()).extracting(FakeGroup.Request::operation).doesNotContain("settle");
 
         assertThat(read("").expect(200).text("/state")).isEqualTo("ABORTED");
     }
 
     @Test
-    void anEmptyReplicaKnowsNothingAndSoNothingExpiresThere() {
-        group.isEmptyReplica();
-        group.hasNoLeader();
+    void replicaWithoutDataReportsPendingRatherThanExpired() {
+        group.clearState();
+        group.loseLeader();
 
         assertThat(read("?consistency=local").expect(202).text("/state")).isEqualTo("PENDING");
         read("").expect(ProblemType.NO_QUORUM);
     }
 
     @Test
-    void waitsForTheIndexThatWasAskedForOrSaysThatItIsNotThere() {
-        isActive();
+    void returnsNotReadyUntilMinIndexIsApplied() {
+        givenActive();
 
         read("?consistency=local&minIndex=" + FakeGroup.INDEX).expect(200);
         read("?consistency=local&minIndex=" + (FakeGroup.INDEX + 1)).expect(ProblemType.NOT_READY);
-        group.hasApplied(FakeGroup.INDEX + 1);
+        group.setAppliedIndex(FakeGroup.INDEX + 1);
         assertThat(read("?minIndex=" + (FakeGroup.INDEX + 1)).expect(200).header("Assent-Index"))
                 .contains(Long.toString(FakeGroup.INDEX + 1));
     }
 
     @ParameterizedTest
     @CsvSource({"consistency=strong,consistency", "minIndex=-1,minIndex", "minIndex=x,minIndex", "minIndex=,minIndex"})
-    void refusesAWrongParameter(String query, String field) {
+    void rejectsAnInvalidQueryParameter(String query, String field) {
         assertThat(read("?" + query).expect(ProblemType.INVALID_REQUEST).fields())
                 .containsExactly(field);
     }
 
     @Test
-    void saysWhenTooManyReadsWait() {
-        isActive();
-        group.barrierAnswers(LeaderAnswer.Plain.OVERLOADED);
+    void returns429WhenTheLeaderIsOverloaded() {
+        givenActive();
+        group.respondToBarrierWith(LeaderAnswer.Plain.OVERLOADED);
 
         read("").expect(ProblemType.OVERLOADED);
     }

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code POST /v1/transactions/{id}/resolution}. */
+/** Tests {@code POST /v1/transactions/{id}/resolution}, through which an operator resolves a stuck branch. */
 @ApiTest
 class ResolutionTest {
 
-    private static final String TOLD =
+    private static final String BODY =
             "{'branch':'bank-b','outcome':'ABORTED','by':'anna','reason':'the disk is gone'}";
 
     private final FakeGroup group;
@@ -34,7 +34,7 @@ class ResolutionTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        group.answers(new LeaderAnswer.Shown(committed(), false));
+        group.respondWith(new LeaderAnswer.Shown(committed(), false));
     }
 
     private Transaction committed() {
@@ -47,13 +47,13 @@ class ResolutionTest {
     }
 
     @Test
-    void answersTheTransactionOfWhichABranchIsResolved() {
-        Api.Reply reply = resolve(TOLD).expect(200);
+    void passesTheResolutionToTheLeaderAndReturnsTheTransaction() {
+        Api.Reply reply = resolve(BODY).expect(200);
 
         assertThat(reply.text("/outcome")).isEqualTo("COMMITTED");
         assertThat(reply.header("Assent-Leader")).contains(api.url());
-        assertThat(group.lastAsked())
-                .isEqualTo(new FakeGroup.Asked(
+        assertThat(group.lastRequest())
+                .isEqualTo(new FakeGroup.Request(
                         "resolve",
                         id,
                         new Group.Resolution(
@@ -62,11 +62,11 @@ class ResolutionTest {
     }
 
     @Test
-    void everyFieldIsNeeded() {
+    void requiresBranchOutcomeOperatorAndReason() {
         assertThat(resolve("").expect(ProblemType.INVALID_REQUEST).body().path("errors"))
                 .extracting(error -> error.path("field").asString())
                 .containsExactly("branch", "outcome", "by", "reason");
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
     }
 
     @ParameterizedTest
@@ -75,34 +75,34 @@ class ResolutionTest {
         "anna,' ',by",
         "anna,x234567890x234567890x234567890x234567890x234567890x2345678901234x,by"
     })
-    void refusesAWrongField(String good, String wrong, String field) {
-        assertThat(resolve(TOLD.replace(good, wrong))
+    void rejectsAndNamesAnInvalidField(String good, String wrong, String field) {
+        assertThat(resolve(BODY.replace(good, wrong))
                         .expect(ProblemType.INVALID_REQUEST)
                         .text("/errors/0/field"))
                 .isEqualTo(field);
     }
 
     @Test
-    void whereNothingIsStuckItShowsWhatStands() {
-        group.answers(new LeaderAnswer.Refused(RequestRefusal.NOTHING_TO_RESOLVE, committed()));
+    void rejectsResolvingABranchThatIsNotStuckAndShowsTheCurrentState() {
+        group.respondWith(new LeaderAnswer.Refused(RequestRefusal.NOTHING_TO_RESOLVE, committed()));
 
-        Api.Reply refused = resolve(TOLD).expect(ProblemType.NOTHING_TO_RESOLVE);
+        Api.Reply refused = resolve(BODY).expect(ProblemType.NOTHING_TO_RESOLVE);
 
         assertThat(refused.text("/current/outcome")).isEqualTo("COMMITTED");
         assertThat(refused.text("/detail")).contains("COMMITTED and this branch needs no resolution");
-        group.answers(new LeaderAnswer.Refused(
+        group.respondWith(new LeaderAnswer.Refused(
                 RequestRefusal.NOTHING_TO_RESOLVE, FakeGroup.transaction(id, Transaction.State.PREPARING, null)));
-        assertThat(resolve(TOLD).expect(ProblemType.NOTHING_TO_RESOLVE).text("/detail"))
+        assertThat(resolve(BODY).expect(ProblemType.NOTHING_TO_RESOLVE).text("/detail"))
                 .contains("is undecided");
     }
 
     @Test
-    void tellsWhatIsForgottenAndWhatNeverWas() {
-        group.answers(LeaderAnswer.Plain.EXPIRED);
-        resolve(TOLD).expect(ProblemType.EXPIRED);
-        group.answers(LeaderAnswer.Plain.NEVER_ISSUED);
-        resolve(TOLD).expect(ProblemType.NOT_FOUND);
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
-        resolve(TOLD).expect(ProblemType.OVERLOADED);
+    void reportsAnExpiredTransactionANeverIssuedIdAndOverloadAsDistinctErrors() {
+        group.respondWith(LeaderAnswer.Plain.EXPIRED);
+        resolve(BODY).expect(ProblemType.EXPIRED);
+        group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
+        resolve(BODY).expect(ProblemType.NOT_FOUND);
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        resolve(BODY).expect(ProblemType.OVERLOADED);
     }
 }

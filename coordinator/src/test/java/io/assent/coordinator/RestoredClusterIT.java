@@ -35,15 +35,15 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * A backup is taken while transactions commit, more of them commit, and all coordinators lose their data. Restored, they
- * tell what was committed before, end what was owed, and guess nothing of what came later (D4).
+ * Tests restoring a cluster from a backup taken under load, after all nodes have lost their data. The restored cluster
+ * must keep earlier outcomes, deliver pending decisions, and report later transactions as expired (D4).
  */
 @Tag("D4")
 @FullTierTest
 class RestoredClusterIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final int ENOUGH = 40;
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final int COMMITS_PER_PHASE = 40;
     private static final List<String> PROTOCOLS = List.of("TWO_PHASE", "THREE_PHASE", "PAXOS_COMMIT");
 
     @TempDir
@@ -61,7 +61,7 @@ class RestoredClusterIT {
         nodes = new ThreeNodes(directory);
         nodes.startAll();
         PROTOCOLS.forEach(this::awaitBegin);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> nodes.context(2)
                                 .getBean(RaftNode.class)
                                 .hosted()
@@ -80,7 +80,7 @@ class RestoredClusterIT {
 
     private void awaitBegin(String protocol) {
         String body = "{'protocol':'" + protocol + "'}";
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> nodes.api(1).post("/v1/transactions", body).status() == 201);
     }
@@ -107,7 +107,7 @@ class RestoredClusterIT {
     }
 
     private void awaitWork(int since) {
-        await().atMost(PATIENCE).until(() -> committed.size() >= since + ENOUGH);
+        await().atMost(TIMEOUT).until(() -> committed.size() >= since + COMMITS_PER_PHASE);
     }
 
     private static String begin(Api api, String protocol) {
@@ -142,7 +142,7 @@ class RestoredClusterIT {
         return backups;
     }
 
-    private void loseEverything() throws IOException {
+    private void deleteAllData() throws IOException {
         nodes.close();
         for (int number = 1; number <= 3; number++) {
             FileSystemUtils.deleteRecursively(nodes.dataOf(number));
@@ -152,7 +152,7 @@ class RestoredClusterIT {
     private void restore(Path backups) {
         CompletableFuture<Void> restoring =
                 nodes.startInBackground(1, context -> {}, "--assent.cluster.restore=" + backups);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> nodes.api(1).get("/actuator/health/liveness").expect(200));
         nodes.api(1).get("/actuator/health/readiness").expect(503);
@@ -169,7 +169,7 @@ class RestoredClusterIT {
     }
 
     /** Holds two restoring nodes until both are about to open their web servers, so that each has missed the other. */
-    private void twoConcurrentRestoresFoundNoCluster(Path backups) {
+    private void assertConcurrentRestoresCreateNoCluster(Path backups) {
         Phaser bothStarting = new Phaser(2);
         List<CompletableFuture<Void>> starts = Stream.of(1, 2)
                 .map(number -> nodes.startInBackground(
@@ -178,7 +178,7 @@ class RestoredClusterIT {
                         "--assent.cluster.restore=" + backups))
                 .toList();
 
-        await().atMost(PATIENCE).until(() -> starts.stream().anyMatch(CompletableFuture::isDone));
+        await().atMost(TIMEOUT).until(() -> starts.stream().anyMatch(CompletableFuture::isDone));
         assertThat(Stream.of(1, 2)
                         .filter(number -> Files.exists(nodes.dataOf(number).resolve("raft"))))
                 .as("nodes that have founded a cluster")
@@ -188,7 +188,7 @@ class RestoredClusterIT {
                 .rootCause()
                 .hasMessageContaining("another node is running");
         nodes.close();
-        await().atMost(PATIENCE).until(() -> starts.stream().allMatch(CompletableFuture::isDone));
+        await().atMost(TIMEOUT).until(() -> starts.stream().allMatch(CompletableFuture::isDone));
     }
 
     private record BeforeWebServer(Phaser barrier) implements SmartLifecycle {
@@ -223,9 +223,9 @@ class RestoredClusterIT {
     }
 
     @Test
-    void whatWasCommittedBeforeTheBackupIsKnownAndNothingIsGuessedOfWhatCameLater_D4() throws Exception {
-        participant.isSilent("late", "COMMIT");
-        List<String> owed = List.of("TWO_PHASE", "PAXOS_COMMIT").stream()
+    void restoreKeepsCommitsBeforeTheBackupAndReportsLaterCommitsAsExpired_D4() throws Exception {
+        participant.ignore("late", "COMMIT");
+        List<String> unacknowledged = List.of("TWO_PHASE", "PAXOS_COMMIT").stream()
                 .map(protocol -> commit(nodes.api(1), begin(nodes.api(1), protocol), "late"))
                 .toList();
         String undecided = nodes.api(1)
@@ -236,7 +236,7 @@ class RestoredClusterIT {
         awaitWork(0);
         List<String> before = List.copyOf(committed);
         Path backups = backUp(2);
-        // What was under way meanwhile may be in the backup or not; what is begun from here on is not.
+        // Transactions in progress may or may not be in the backup. Those that begin from here on are not.
         endWork();
         int known = committed.size();
         beginWork();
@@ -244,11 +244,11 @@ class RestoredClusterIT {
         commit(nodes.api(1), undecided, "bank");
         endWork();
         List<String> all = List.copyOf(committed);
-        loseEverything();
-        participant.recovers("late", "COMMIT");
-        participant.forgetsWhatItGot();
+        deleteAllData();
+        participant.replyNormally("late", "COMMIT");
+        participant.clearReceived();
 
-        twoConcurrentRestoresFoundNoCluster(backups);
+        assertConcurrentRestoresCreateNoCluster(backups);
         restore(backups);
 
         for (int node = 1; node <= 3; node++) {
@@ -264,9 +264,9 @@ class RestoredClusterIT {
             }
             nodes.api(node).get("/v1/transactions/" + undecided).expect(ProblemType.EXPIRED);
         }
-        for (String id : owed) {
-            await().atMost(PATIENCE).until(() -> participant.got(id, "late", "COMMIT"));
-            await().atMost(PATIENCE)
+        for (String id : unacknowledged) {
+            await().atMost(TIMEOUT).until(() -> participant.hasReceived(id, "late", "COMMIT"));
+            await().atMost(TIMEOUT)
                     .until(() -> nodes.api(2)
                             .get("/v1/transactions/" + id)
                             .text("/state")
@@ -281,10 +281,10 @@ class RestoredClusterIT {
             assertThat(outcome(1, id)).isEqualTo("COMMITTED");
             assertThat(id.substring(0, 16)).isNotEqualTo(undecided.substring(0, 16));
         }
-        aSecondRestorationBesideTheFirstIsRefused(backups);
+        assertSecondRestoreIsRejected(backups);
     }
 
-    private void aSecondRestorationBesideTheFirstIsRefused(Path backups) throws IOException {
+    private void assertSecondRestoreIsRejected(Path backups) throws IOException {
         nodes.stop(3);
         FileSystemUtils.deleteRecursively(nodes.dataOf(3));
 

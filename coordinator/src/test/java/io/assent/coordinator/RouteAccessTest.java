@@ -26,7 +26,7 @@ import org.springframework.web.servlet.handler.AbstractUrlHandlerMapping;
 import org.springframework.web.servlet.mvc.method.RequestMappingInfo;
 import org.springframework.web.servlet.mvc.method.RequestMappingInfoHandlerMapping;
 
-/** Who may ask for what, for every route that the application has: one that is missing here fails. */
+/** Tests which roles may call each route. A route that is missing from the table of expected roles fails the test. */
 @ApiTest
 @AutoConfigureMetrics
 @TestPropertySource(
@@ -59,7 +59,7 @@ class RouteAccessTest {
     private static final String OPEN = "open";
     private static final String NO_CLIENT = "";
 
-    /** Files of the class path, of which there are none: a client finds nothing there, like everywhere without a rule. */
+    /** Spring's default resource routes. They have no access rule, so clients get a 404 response. */
     private static final Set<String> CATCH_ALL = Set.of("GET /**", "GET /webjars/**");
 
     private static final Map<String, String> EXPECTED = new TreeMap<>(Map.ofEntries(
@@ -74,7 +74,7 @@ class RouteAccessTest {
             Map.entry("POST /v1/transactions/{id}/resolution", "OPERATOR"),
             Map.entry("POST /v1/leases", "INITIATOR"),
             Map.entry("POST /v1/leases/release", "INITIATOR"),
-            Map.entry("POST /v1/batch", EVERY_CLIENT), // Of which each item is judged: see below.
+            Map.entry("POST /v1/batch", EVERY_CLIENT), // Each item is authorized separately.
             Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),
             Map.entry("GET /v1/activity", "OPERATOR VIEWER"),
@@ -128,8 +128,8 @@ class RouteAccessTest {
     }
 
     @BeforeEach
-    void isBusy() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void stubOverloadedLeader() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
     }
 
     static Collection<String> routes() {
@@ -152,7 +152,7 @@ class RouteAccessTest {
         return found;
     }
 
-    /** Files are judged by the folder at the top: below it, versions and names change. */
+    /** Reduces a resource path to its top folder, because the names and versions below it change. */
     private static String folderOf(String path) {
         return path.replaceFirst("^(/[^/*]+/).*\\*.*", "$1**");
     }
@@ -169,23 +169,23 @@ class RouteAccessTest {
     }
 
     @Test
-    void everyRouteOfTheApplicationIsJudged() {
-        Set<String> judged = new TreeSet<>(EXPECTED.keySet());
-        judged.addAll(CATCH_ALL);
+    void everyRouteIsListedWithItsPermittedRoles() {
+        Set<String> listed = new TreeSet<>(EXPECTED.keySet());
+        listed.addAll(CATCH_ALL);
 
-        assertThat(routesOfTheApplication()).isEqualTo(judged);
+        assertThat(routesOfTheApplication()).isEqualTo(listed);
     }
 
     @ParameterizedTest
     @MethodSource("routes")
-    void everyRoleMayWhatItIsThereForAndNothingElse(String route) {
+    void routeAcceptsOnlyItsPermittedRoles(String route) {
         String expected = String.valueOf(EXPECTED.get(route));
-        Set<String> may = expected.equals(OPEN)
+        Set<String> permitted = expected.equals(OPEN)
                 ? Arrays.stream(Role.values()).map(Role::name).collect(Collectors.toSet())
                 : Set.of(expected.split(" "));
         for (Role role : Role.values()) {
             for (Api.Reply reply : send(route, "Authorization", "Bearer " + role + "-" + SECRET)) {
-                if (may.contains(role.name())) {
+                if (permitted.contains(role.name())) {
                     assertThat(reply.status()).as("%s: %s", role, reply).isNotIn(401, 403);
                     assertThat(reply.header("Assent-Caller")).contains(role.name());
                 } else {
@@ -203,7 +203,7 @@ class RouteAccessTest {
         }
     }
 
-    /** On the way of Spring MVC and, where there is one, on the fast path. */
+    /** Sends a request through Spring MVC and, if the route has one, through the fast path. */
     private List<Api.Reply> send(String route, String... headers) {
         String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}|\\*\\*", "x");
         if (route.startsWith("PATCH")) {
@@ -213,13 +213,13 @@ class RouteAccessTest {
             return List.of(api.delete(path, headers));
         }
         return route.startsWith("GET")
-                // A filter that there is not: who may ask is refused all the same, or an answer would never end.
+                // An invalid filter makes the event stream fail after authorization, instead of staying open.
                 ? List.of(api.get(path.equals("/v1/events") ? path + "?x=y" : path, headers))
                 : List.of(api.post(path, "{}", headers), api.post(path + "?way=mvc", "{}", headers));
     }
 
     @Test
-    void eachRequestOfABatchIsJudgedByItself() {
+    void eachItemOfABatchIsAuthorizedSeparately() {
         String id = group.issue().toString();
         String batch = "{'requests':[{'begin':{}},{'transaction':'" + id
                 + "','commit':{'branches':[]}},{'transaction':'" + id + "','abort':{}}]}";
@@ -237,7 +237,7 @@ class RouteAccessTest {
     }
 
     @Test
-    void whatHasNoRuleIsNotThereForAClient() {
+    void unknownPathOrMethodReturns404Or405ToAnAuthenticatedClient() {
         String[] operator = {"Authorization", "Bearer OPERATOR-" + SECRET};
 
         api.get("/v1/other", operator).expect(404);

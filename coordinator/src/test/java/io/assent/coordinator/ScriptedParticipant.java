@@ -20,8 +20,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Participants written from the document alone. What one replies to a message is scripted by its branch id and the type
- * of the message; unscripted, it votes YES and acknowledges.
+ * A participant endpoint on WireMock, independent of the SDK. Tests script its replies by branch and message type. By
+ * default, it votes YES and acknowledges every decision.
  */
 final class ScriptedParticipant implements AutoCloseable {
 
@@ -29,7 +29,7 @@ final class ScriptedParticipant implements AutoCloseable {
     private static final String SILENCE = "";
 
     private final WireMockServer server =
-            new WireMockServer(options().bindAddress("127.0.0.1").dynamicPort().extensions(new Replying()));
+            new WireMockServer(options().bindAddress("127.0.0.1").dynamicPort().extensions(new ReplyTransformer()));
     private final Map<String, String> script = new ConcurrentHashMap<>();
     private final Set<String> received = ConcurrentHashMap.newKeySet();
 
@@ -42,34 +42,34 @@ final class ScriptedParticipant implements AutoCloseable {
         return "http://127.0.0.1:" + server.port() + "/assent/v1/branches";
     }
 
-    /** An endpoint that answers every request so. */
+    /** Returns the URL of an endpoint that sends the given response to every request. */
     String endpoint(String path, ResponseDefinitionBuilder answer) {
         server.stubFor(post(path).atPriority(1).willReturn(answer));
         return "http://127.0.0.1:" + server.port() + path;
     }
 
-    /** To this message this branch replies with these members, in JSON with single quotes. */
-    void replies(String branch, String type, String members) {
+    /** Sets a branch's reply to a message type, as JSON with single quotes. */
+    void replyWith(String branch, String type, String members) {
         script.put(branch + " " + type, members.replace('\'', '"'));
     }
 
-    /** This branch leaves this message without a reply. */
-    void isSilent(String branch, String type) {
+    /** Makes a branch send no reply to a message type. */
+    void ignore(String branch, String type) {
         script.put(branch + " " + type, SILENCE);
     }
 
-    /** This branch does as it should again. */
-    void recovers(String branch, String type) {
+    /** Restores a branch's default reply to a message type. */
+    void replyNormally(String branch, String type) {
         script.remove(branch + " " + type);
     }
 
-    /** Whether this branch of this transaction got such a message. */
-    boolean got(String transaction, String branch, String type) {
+    /** Returns whether a branch has received a message of the given type. */
+    boolean hasReceived(String transaction, String branch, String type) {
         return received.contains(transaction + " " + branch + " " + type);
     }
 
-    /** From now on {@link #got} tells what comes after this. */
-    void forgetsWhatItGot() {
+    /** Clears the record of received messages. */
+    void clearReceived() {
         received.clear();
     }
 
@@ -99,7 +99,7 @@ final class ScriptedParticipant implements AutoCloseable {
         server.stop();
     }
 
-    private final class Replying implements ResponseDefinitionTransformerV2 {
+    private final class ReplyTransformer implements ResponseDefinitionTransformerV2 {
         @Override
         public ResponseDefinition transform(ServeEvent event) {
             ObjectNode answer = JSON.createObjectNode();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.micrometer.metrics.test.autoconfigure.AutoConfigureMetrics;
 
-/** {@code GET /v1/transactions} and {@code GET /v1/participants}: what is stuck, why, and what to do. */
+/** Tests {@code GET /v1/transactions} and {@code GET /v1/participants}, which help to find stuck transactions. */
 @ApiTest
 @AutoConfigureMetrics
 class SearchTest {
@@ -56,17 +56,17 @@ class SearchTest {
                 .toList();
     }
 
-    /** It is being prepared, and the only branch has not voted since 1970. */
-    private void isStuck() {
-        endpoints.are(new Endpoint(URL, 3, true, REFUSED, Breaker.OPEN));
+    /** Adds a preparing transaction that has waited for its only vote since 1970. */
+    private void givenStuckTransaction() {
+        endpoints.set(new Endpoint(URL, 3, true, REFUSED, Breaker.OPEN));
         Transaction transaction =
                 FakeGroup.transaction(id, Transaction.State.PREPARING, null, null, List.of(FakeGroup.branch("bank-a")));
-        group.hasOpen(new Situation(transaction, Waits.VOTES, 1, List.of(), List.of()));
+        group.addOpen(new Situation(transaction, Waits.VOTES, 1, List.of(), List.of()));
     }
 
     @Test
-    void showsWhatIsStuckWithCauseAndRemedy() {
-        isStuck();
+    void listsAStuckTransactionWithCauseAndRemedy() {
+        givenStuckTransaction();
 
         Api.Reply reply = api.get("/v1/transactions?attention=ANY").expect(200);
 
@@ -84,10 +84,10 @@ class SearchTest {
     }
 
     @Test
-    void showsATransactionAsAReadShowsIt() {
+    void searchResultContainsAllFieldsOfASingleRead() {
         Transaction transaction = FakeGroup.transaction(id, Transaction.State.ACTIVE, null);
-        group.shows(transaction);
-        group.hasOpen(new Situation(transaction, Waits.NOBODY, 1, List.of(), List.of()));
+        group.putTransaction(transaction);
+        group.addOpen(new Situation(transaction, Waits.NOBODY, 1, List.of(), List.of()));
 
         var found = api.get("/v1/transactions").expect(200).body().at("/transactions/0");
 
@@ -99,8 +99,8 @@ class SearchTest {
     }
 
     @Test
-    void isATableForWhoeverAsksForOne() {
-        group.hasEnded(FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED));
+    void returnsCsvWhenTheClientAcceptsCsv() {
+        group.addEnded(FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED));
 
         Api.Reply reply =
                 api.get("/v1/transactions?name=transfer", "Accept", "text/csv").expect(200);
@@ -115,11 +115,11 @@ class SearchTest {
     }
 
     @Test
-    void pagesGoOnWhereTheLastOneEnded() {
+    void cursorPagesThroughAllResultsNewestFirst() {
         List<String> all = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             TransactionId ended = group.issue();
-            group.hasEnded(FakeGroup.transaction(ended, Transaction.State.COMMITTED, Outcome.COMMITTED));
+            group.addEnded(FakeGroup.transaction(ended, Transaction.State.COMMITTED, Outcome.COMMITTED));
             all.add(ended.toString());
         }
         List<String> seen = new ArrayList<>();
@@ -135,7 +135,7 @@ class SearchTest {
     }
 
     @Test
-    void refusesAWrongFilterAndSaysWhatItMayBe() {
+    void rejectsInvalidFiltersAndListsTheValidValues() {
         Api.Reply reply = api.get("/v1/transactions?state=DONE&particpant=bank-a&limit=1000")
                 .expect(ProblemType.INVALID_REQUEST);
 
@@ -144,12 +144,12 @@ class SearchTest {
     }
 
     @Test
-    void saysWhenTooManySearchAtOnce() throws InterruptedException {
+    void returns429AboveTheLimitOfConcurrentSearches() throws InterruptedException {
         CountDownLatch searching = new CountDownLatch(4);
-        CompletableFuture<Void> enough = new CompletableFuture<>();
-        group.whenLookedThrough(() -> {
+        CompletableFuture<Void> unblock = new CompletableFuture<>();
+        group.beforeScan(() -> {
             searching.countDown();
-            enough.join();
+            unblock.join();
         });
         List<CompletableFuture<Api.Reply>> searches = IntStream.range(0, 4)
                 .mapToObj(any ->
@@ -160,15 +160,15 @@ class SearchTest {
         api.get("/v1/transactions").expect(ProblemType.OVERLOADED);
         api.get("/v1/participants").expect(ProblemType.OVERLOADED);
 
-        enough.complete(null);
+        unblock.complete(null);
         assertThat(searches).allSatisfy(search -> search.join().expect(200));
     }
 
     @Test
-    void withoutALeaderShowsWhatTheLogTellsAndThatThisIsNotAll() {
+    void withoutALeaderReturnsLoggedTransactionsAndMarksTheResultIncomplete() {
         Member member = Member.of("bank-a", URL).withVote(Vote.YES);
         group.apply(new LogRecord.Decided(id, List.of(member), 1), FakeGroup.TERM);
-        group.hasNoLeader();
+        group.loseLeader();
 
         Api.Reply reply = api.get("/v1/transactions").expect(200);
 
@@ -179,8 +179,8 @@ class SearchTest {
     }
 
     @Test
-    void showsEachEndpointWithWhatItOwes() {
-        isStuck();
+    void listsEachEndpointWithItsStateAndOldestPendingBranch() {
+        givenStuckTransaction();
 
         Api.Reply reply = api.get("/v1/participants").expect(200);
 
@@ -200,8 +200,8 @@ class SearchTest {
     }
 
     @Test
-    void metricsCountWhatIsStuckByItsCode() {
-        isStuck();
+    void metricsCountStuckTransactionsByAttentionCode() {
+        givenStuckTransaction();
 
         await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(scraped())
                 .contains("assent_attention{code=\"waits_for_vote\",group=\"0\"} 1.0")
@@ -210,7 +210,7 @@ class SearchTest {
     }
 
     @Test
-    void neitherWorkNorAHeuristicOutcomeIsInDoubt() {
+    void inDoubtAgeIgnoresActiveTransactionsAndHeuristicOutcomes() {
         group.apply(new LogRecord.Enrolled(id, null, 1, 30_001, "key", "digest"), FakeGroup.TERM);
         TransactionId committed = group.issue();
         Member member = Member.of("bank-a", URL).withVote(Vote.YES);

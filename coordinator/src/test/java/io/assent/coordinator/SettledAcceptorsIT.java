@@ -24,19 +24,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The acceptors of three real nodes drop transactions while the default retention of 24 hours keeps the outcomes. */
+/** Tests that the acceptors of three real nodes drop finished transactions while the log retains their outcomes. */
 @Tag("Q9")
 @FullTierTest
 class SettledAcceptorsIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @Test
     void outcomesStayReadableAfterAllAcceptorsHaveDroppedThem(@TempDir Path directory) {
         try (ScriptedParticipant participant = new ScriptedParticipant();
                 ThreeNodes nodes = new ThreeNodes(directory)) {
             nodes.startAll();
-            participant.isSilent("silent", "COMMIT");
+            participant.ignore("silent", "COMMIT");
             TransactionId finished = commit(nodes, participant, "bank");
             TransactionId unacknowledged = commit(nodes, participant, "silent");
             TransactionId lost = begin(nodes);
@@ -46,7 +46,7 @@ class SettledAcceptorsIT {
 
             // The only acceptor that holds the vote is away until the floor has passed the transaction.
             nodes.stop(leader);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> state(nodes, leader % 3 + 1).floor().covers(lost));
             nodes.start(leader);
 
@@ -61,7 +61,7 @@ class SettledAcceptorsIT {
     }
 
     private static TransactionId begin(ThreeNodes nodes) {
-        return TransactionId.parse(await().atMost(PATIENCE)
+        return TransactionId.parse(await().atMost(TIMEOUT)
                 .until(
                         () -> nodes.api(1).post("/v1/transactions", "{'protocol':'PAXOS_COMMIT','timeout':'PT1H'}"),
                         reply -> reply.status() == 201)
@@ -99,7 +99,7 @@ class SettledAcceptorsIT {
 
     private static void awaitDropped(ThreeNodes nodes, int node, List<TransactionId> ids) {
         MeterRegistry meters = nodes.context(node).getBean(MeterRegistry.class);
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+        await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> {
             assertThat(state(nodes, node).floor().covers(ids.getLast())).isTrue();
             for (TransactionId id : ids) {
                 assertThat(vote(nodes, node, id))

@@ -27,7 +27,7 @@ import org.springframework.test.context.bean.override.convention.TestBean;
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
         properties = {
             "assent.limits.branches=3",
-            "assent.log.open-transactions=" + SingleNodeFixture.OPEN,
+            "assent.log.open-transactions=" + SingleNodeFixture.MAX_OPEN,
             "assent.delivery.connect-timeout=30s",
             "assent.delivery.request-timeout=60s",
             // Ratis makes a leader step down after a JVM pause that is longer than this.
@@ -38,9 +38,9 @@ import org.springframework.test.context.bean.override.convention.TestBean;
 @AutoConfigureMetrics
 abstract class SingleNodeFixture {
 
-    static final int OPEN = 300;
+    static final int MAX_OPEN = 300;
 
-    static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final AdjustableTime TIME = new AdjustableTime();
 
@@ -73,7 +73,7 @@ abstract class SingleNodeFixture {
 
     @BeforeEach
     void awaitReady() {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> api.get("/actuator/health/readiness").status() == 200);
     }
 
@@ -90,7 +90,7 @@ abstract class SingleNodeFixture {
     void advanceToDeadline(String id, ThrowingRunnable precondition) {
         String path = "/v1/transactions/" + id;
         long deadline = Instant.parse(api.get(path).text("/deadline")).toEpochMilli();
-        ConditionFactory polling = await().atMost(PATIENCE).pollInterval(Duration.ofMillis(20));
+        ConditionFactory polling = await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20));
         polling.untilAsserted(precondition);
         TIME.pause();
         try {

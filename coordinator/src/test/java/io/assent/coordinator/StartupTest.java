@@ -15,7 +15,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** With which settings a node starts, and what it says when it does not. */
+/** Tests which properties a node accepts at startup, and the messages with which it rejects the others. */
 @ExtendWith(OutputCaptureExtension.class)
 class StartupTest {
 
@@ -52,30 +52,30 @@ class StartupTest {
     }
 
     @Test
-    void refusesToServeOthersWithoutASecret(CapturedOutput output) {
+    void failsOnANonLoopbackAddressWithoutASecret(CapturedOutput output) {
         assertRefused(output, "without authentication", "--server.address=0.0.0.0");
         assertThat(output.getAll()).contains("assent.security.open=true");
     }
 
     @Test
-    void refusesToServeOthersWithoutAnAllowList(CapturedOutput output) {
+    void failsOnANonLoopbackAddressWithoutAllowedHosts(CapturedOutput output) {
         assertRefused(output, "assent.delivery.allowed-hosts", "--server.address=0.0.0.0", SECRET);
         assertThat(output.getAll()).doesNotContain("0123456789abcdef");
     }
 
     @Test
-    void refusesAnEmptyAddressToo(CapturedOutput output) {
+    void failsOnAnEmptyBindAddressWithoutASecret(CapturedOutput output) {
         assertRefused(output, "every interface", "--server.address=");
     }
 
     @Test
-    void servesOthersWithBoth() {
+    void startsOnANonLoopbackAddressWithASecretAndAllowedHosts() {
         start("--server.address=0.0.0.0", SECRET, "--assent.delivery.allowed-hosts=*.internal")
                 .close();
     }
 
     @Test
-    void servesOthersOpenlyWhenToldSo() {
+    void startsOnANonLoopbackAddressWithoutASecretIfExplicitlyOpen() {
         start(
                         "--server.address=0.0.0.0",
                         "--assent.security.open=true",
@@ -84,13 +84,13 @@ class StartupTest {
     }
 
     @Test
-    void refusesAShortSecretAndDoesNotShowIt(CapturedOutput output) {
+    void rejectsAShortSecretWithoutLoggingIt(CapturedOutput output) {
         assertRefused(output, "assent.security.secret has 14 characters", "--assent.security.secret=hunter2hunter2");
         assertThat(output.getAll()).doesNotContain("hunter2");
     }
 
     @Test
-    void refusesARoleThatThereIsNotAndNamesThoseThatThereAre(CapturedOutput output) {
+    void rejectsAnUnknownRoleAndListsTheValidRoles(CapturedOutput output) {
         assertRefused(
                 output,
                 "assent.security.clients[0].roles",
@@ -114,12 +114,12 @@ class StartupTest {
                 "--assent.limits.body=none|assent.limits.body",
                 "--assent.limits.branches=1024|assent.limits.branches must be at most 221 while assent.limits.endpoint"
             })
-    void saysWhichSettingIsWrong(String setting, String sentence, CapturedOutput output) {
+    void failureMessageNamesTheInvalidProperty(String setting, String sentence, CapturedOutput output) {
         assertRefused(output, sentence, setting);
     }
 
     @Test
-    void refusesANodeThatIsNotOfTheCluster(CapturedOutput output) {
+    void rejectsANodeIdThatIsNotInTheNodeList(CapturedOutput output) {
         assertRefused(
                 output,
                 "assent.node.id",
@@ -130,7 +130,7 @@ class StartupTest {
     }
 
     @Test
-    void refusesToJoinThroughItself(CapturedOutput output) {
+    void rejectsTheNodesOwnUrlAsTheJoinUrl(CapturedOutput output) {
         assertRefused(
                 output,
                 "assent.cluster.join",
@@ -145,7 +145,7 @@ class StartupTest {
     }
 
     @Test
-    void refusalsAreOfOneKind() {
+    void insecureConfigurationFailsWithStartupRefusedException() {
         assertThatThrownBy(() -> start("--server.address=0.0.0.0").close())
                 .hasRootCauseInstanceOf(StartupRefusedException.class);
     }

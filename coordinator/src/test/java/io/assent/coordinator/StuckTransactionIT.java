@@ -10,21 +10,21 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes: whichever an operator asks, it names the participant that is in the way, and what to do. */
+/** Tests that each of three real nodes names the participant that blocks a transaction, and suggests a remedy. */
 @SystemTest
 class StuckTransactionIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     private Path directory;
 
     @Test
-    void aParticipantThatDoesNotConfirmIsNamedWithinHalfAMinuteAtAnyNode() {
+    void everyNodeReportsAMissingAcknowledgementWithin30Seconds() {
         try (ThreeNodes nodes = new ThreeNodes(directory);
                 ScriptedParticipant participant = new ScriptedParticipant()) {
             nodes.startAll();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptions()
                     .until(() -> nodes.api(1).post("/v1/transactions", "").status() == 201);
             String endpoint = participant.endpoint("/gone", aResponse().withStatus(404));

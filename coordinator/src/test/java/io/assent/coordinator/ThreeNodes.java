@@ -13,7 +13,7 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** Three real nodes, n1 to n3, in one process, each with its own directory and ports. */
+/** Runs three real nodes, n1 to n3, in one process, each with its own directory and ports. */
 final class ThreeNodes implements AutoCloseable {
 
     /** A garbage collection pauses all three nodes, sometimes for over a second, and must not cause an election. */
@@ -28,10 +28,10 @@ final class ThreeNodes implements AutoCloseable {
     private final List<Integer> ports = Ports.free(6);
 
     /**
-     * None runs yet.
+     * Creates the cluster without starting any node.
      *
-     * @param directory where each has its data, in a directory of its name
-     * @param common settings of all, as arguments of the command line
+     * @param directory the parent of the nodes' data directories
+     * @param common command-line arguments for all nodes
      */
     ThreeNodes(Path directory, String... common) {
         this.directory = directory;
@@ -45,9 +45,9 @@ final class ThreeNodes implements AutoCloseable {
     }
 
     /**
-     * Returns when it serves requests; whether it is ready is another question.
+     * Starts a node and returns once it serves requests. It may not be ready yet.
      *
-     * @param own settings of this one alone
+     * @param own additional command-line arguments for this node
      */
     void start(int number, String... own) {
         run(number, context -> {}, own);
@@ -100,7 +100,7 @@ final class ThreeNodes implements AutoCloseable {
         return new Api(ports.get(number - 1));
     }
 
-    /** The parts of one that runs. */
+    /** Returns the application context of a running node. */
     ConfigurableApplicationContext context(int number) {
         ConfigurableApplicationContext context = running.get(number);
         if (context == null) {
@@ -109,7 +109,7 @@ final class ThreeNodes implements AutoCloseable {
         return context;
     }
 
-    /** The parts of all that run. */
+    /** Returns the application contexts of all running nodes. */
     List<ConfigurableApplicationContext> contexts() {
         return List.copyOf(running.values());
     }

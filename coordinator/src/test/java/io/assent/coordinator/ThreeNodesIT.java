@@ -25,15 +25,14 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three real nodes in one process: any of them answers any request, and says what it can when it is alone.
- *
- * <p>The tests share one cluster. Those that move leaders or stop nodes run last.
+ * Tests request routing, leadership transfer and loss of quorum with three real nodes in one process. The tests share
+ * one cluster, so those that move leaders or stop nodes run last.
  */
 @SystemTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ThreeNodesIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
     private static final String[] BEARER = {"Authorization", "Bearer " + SECRET};
 
@@ -47,7 +46,7 @@ class ThreeNodesIT {
     }
 
     private static void awaitReady(int number) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(300))
                 .until(() -> node(number).get("/actuator/health/readiness").status() == 200);
     }
@@ -67,7 +66,7 @@ class ThreeNodesIT {
     }
 
     @Test
-    void anyNodeAnswersAnyRequestAndSaysWhoLeads() {
+    void everyNodeServesBeginReadAndCommitAndNamesTheSameLeader() {
         for (int i = 1; i <= 3; i++) {
             String key = "key-" + i;
             Api.Reply begun = node(i).post("/v1/transactions", "", with("Idempotency-Key", key))
@@ -98,18 +97,18 @@ class ThreeNodesIT {
     }
 
     @Test
-    void whatHappensAnywhereIsToldEverywhere() throws Exception {
+    void eventStreamIncludesDecisionsOfOtherNodes() throws Exception {
         String leader = node(1).get("/v1/cluster", BEARER).text("/groups/0/leader");
         int listening = leader.equals("n1") ? 2 : 1;
         Api another = node(listening);
         HttpRequest request = HttpRequest.newBuilder(URI.create(another.url() + "/v1/events?name=watched"))
                 .headers(BEARER)
                 .build();
-        Queue<String> heard = new ConcurrentLinkedQueue<>();
+        Queue<String> received = new ConcurrentLinkedQueue<>();
         HttpClient client = HttpClient.newHttpClient();
         try {
-            var unused = client.sendAsync(request, HttpResponse.BodyHandlers.fromLineSubscriber(new Hearing(heard)));
-            await().atMost(PATIENCE)
+            var unused = client.sendAsync(request, HttpResponse.BodyHandlers.fromLineSubscriber(new LineCollector(received)));
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(300))
                     .ignoreExceptions()
                     .until(() -> {
@@ -123,7 +122,7 @@ class ThreeNodesIT {
                                     .post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
                                     .expect(200);
                         }
-                        return heard.stream()
+                        return received.stream()
                                 .anyMatch(line ->
                                         line.matches(".*\"node\":\"n[^" + listening + "]\",\"type\":\"DECIDED\".*"));
                     });
@@ -133,8 +132,8 @@ class ThreeNodesIT {
         }
     }
 
-    /** Keeps every line. */
-    private record Hearing(Queue<String> lines) implements Flow.Subscriber<String> {
+    /** Collects the lines of an event stream. */
+    private record LineCollector(Queue<String> lines) implements Flow.Subscriber<String> {
         @Override
         public void onSubscribe(Flow.Subscription subscription) {
             subscription.request(Long.MAX_VALUE);
@@ -153,7 +152,7 @@ class ThreeNodesIT {
     }
 
     @Test
-    void theClusterIsShownWhole() {
+    void clusterStatusListsAllNodesGroupsAndReplicas() {
         Api.Reply cluster = node(2).get("/v1/cluster", BEARER).expect(200);
 
         for (int i = 0; i < 3; i++) {
@@ -170,16 +169,16 @@ class ThreeNodesIT {
 
     @Test
     @Order(Order.DEFAULT + 1)
-    void anOperatorChoosesWhoLeadsAGroup() {
+    void operatorCanTransferLeadershipToEachNode() {
         for (int i = 1; i <= 3; i++) {
             String chosen = "n" + i;
-            Api asked = node(i % 3 + 1);
-            await().atMost(PATIENCE)
+            Api contacted = node(i % 3 + 1);
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
-                    .until(() -> asked.post("/v1/cluster/groups/1/leader", "{'node':'" + chosen + "'}", BEARER)
+                    .until(() -> contacted.post("/v1/cluster/groups/1/leader", "{'node':'" + chosen + "'}", BEARER)
                                             .status()
                                     == 202
-                            && chosen.equals(asked.get("/v1/cluster", BEARER).text("/groups/1/leader")));
+                            && chosen.equals(contacted.get("/v1/cluster", BEARER).text("/groups/1/leader")));
         }
     }
 
@@ -194,7 +193,7 @@ class ThreeNodesIT {
         String leaderField = "/groups/" + group + "/leader";
         String next = node(1).get("/v1/cluster", BEARER).text(leaderField).equals("n1") ? "n2" : "n1";
 
-        await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(() -> {
+        await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).until(() -> {
             node(1).post("/v1/cluster/groups/" + group + "/leader", "{'node':'" + next + "'}", BEARER);
             return next.equals(node(1).get("/v1/cluster", BEARER).text(leaderField));
         });
@@ -205,11 +204,11 @@ class ThreeNodesIT {
 
     @Test
     @Order(Order.DEFAULT + 2)
-    void aNodeThatStopsHandsOverAndOneThatIsLeftAloneSaysSo() {
+    void clusterSurvivesOneStoppedNodeAndReportsNoQuorumAfterTwo() {
         String id = node(1).post("/v1/transactions", "", BEARER).expect(201).text("/id");
         node(1).post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
                 .expect(200);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> node(3).get("/v1/transactions/" + id + "?consistency=local", BEARER)
                                 .status()
                         == 200);
@@ -218,7 +217,7 @@ class ThreeNodesIT {
         node(2).post("/v1/transactions", "", with("Idempotency-Key", "k")).expect(201);
 
         nodes.stop(2);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> node(3).post("/v1/transactions", "", BEARER).status() == 503);
         node(3).post("/v1/transactions", "", BEARER).expect(ProblemType.NO_QUORUM);
         node(3).get("/v1/transactions/" + id, BEARER).expect(200);

@@ -33,7 +33,7 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestPropertySource;
 
-/** Services and people whom an identity provider names, which is played here. */
+/** Tests authentication with JSON Web Tokens. WireMock simulates the identity provider. */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -87,11 +87,11 @@ class TokensTest {
     }
 
     @BeforeEach
-    void isBusy() {
-        group.answers(LeaderAnswer.Plain.OVERLOADED);
+    void stubOverloadedLeader() {
+        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
     }
 
-    private static JWTClaimsSet.Builder anna(String role) {
+    private static JWTClaimsSet.Builder claimsWithRole(String role) {
         return new JWTClaimsSet.Builder()
                 .issuer(ISSUER.baseUrl())
                 .audience("assent")
@@ -100,11 +100,11 @@ class TokensTest {
                 .claim("realm_access", Map.of("roles", List.of("other", role)));
     }
 
-    private static String[] bearing(RSAKey key, JWTClaimsSet claims) {
-        return bearing(key, null, claims);
+    private static String[] bearerHeader(RSAKey key, JWTClaimsSet claims) {
+        return bearerHeader(key, null, claims);
     }
 
-    private static String[] bearing(RSAKey key, @Nullable JOSEObjectType type, JWTClaimsSet claims) {
+    private static String[] bearerHeader(RSAKey key, @Nullable JOSEObjectType type, JWTClaimsSet claims) {
         SignedJWT token = new SignedJWT(
                 new JWSHeader.Builder(JWSAlgorithm.RS256)
                         .keyID(key.getKeyID())
@@ -120,9 +120,9 @@ class TokensTest {
     }
 
     @Test
-    void aTokenGivesNameAndRoles() {
-        String[] onCall = bearing(KEY, anna("on-call").build());
-        String[] payments = bearing(KEY, anna("payments").build());
+    void tokenClaimsDetermineTheCallersNameAndRoles() {
+        String[] onCall = bearerHeader(KEY, claimsWithRole("on-call").build());
+        String[] payments = bearerHeader(KEY, claimsWithRole("payments").build());
 
         assertThat(api.get("/v1/participants", onCall).expect(200).header("Assent-Caller"))
                 .contains("anna");
@@ -135,39 +135,39 @@ class TokensTest {
     }
 
     @Test
-    void aParticipantSpeaksForThoseThatItsTokenNames() {
+    void participantCanEnlistOnlyTheIdsListedInItsToken() {
         String body = "{'participant':'bank-b','endpoint':'http://127.0.0.1/b'}";
         String path = "/v1/transactions/" + group.issue() + "/branches";
 
         api.post(
                         path,
                         body,
-                        bearing(
+                        bearerHeader(
                                 KEY,
-                                anna("bank")
+                                claimsWithRole("bank")
                                         .claim("participants", List.of("bank-b"))
                                         .build()))
                 .expect(ProblemType.OVERLOADED);
         api.post(
                         path,
                         body,
-                        bearing(
+                        bearerHeader(
                                 KEY,
-                                anna("bank")
+                                claimsWithRole("bank")
                                         .claim("participants", "bank-a bank-c")
                                         .build()))
                 .expect(ProblemType.FORBIDDEN);
-        api.post(path, body, bearing(KEY, anna("bank").build())).expect(ProblemType.FORBIDDEN);
+        api.post(path, body, bearerHeader(KEY, claimsWithRole("bank").build())).expect(ProblemType.FORBIDDEN);
     }
 
     @Test
-    void whatIsNotGoodHereIsRefusedWithTheReason() {
-        refuses(claims -> claims.audience("another-program"), "aud");
-        refuses(claims -> claims.issuer("http://elsewhere"), "iss");
-        refuses(claims -> claims.expirationTime(Date.from(Instant.now().minusSeconds(600))), "expired");
-        refuses(claims -> claims.claim("preferred_username", "anna\nberta"), "preferred_username");
-        refuses(claims -> claims.claim("preferred_username", null), "preferred_username");
-        api.get("/v1/participants", bearing(newKey("k1"), anna("on-call").build()))
+    void rejectsAnInvalidTokenWithTheReason() {
+        assertRejected(claims -> claims.audience("another-program"), "aud");
+        assertRejected(claims -> claims.issuer("http://elsewhere"), "iss");
+        assertRejected(claims -> claims.expirationTime(Date.from(Instant.now().minusSeconds(600))), "expired");
+        assertRejected(claims -> claims.claim("preferred_username", "anna\nberta"), "preferred_username");
+        assertRejected(claims -> claims.claim("preferred_username", null), "preferred_username");
+        api.get("/v1/participants", bearerHeader(newKey("k1"), claimsWithRole("on-call").build()))
                 .expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/participants", "Authorization", "Bearer a.b.c").expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/participants").expect(ProblemType.UNAUTHENTICATED);
@@ -175,7 +175,7 @@ class TokensTest {
 
     @Test
     void tokenWithoutExpiryIsRejected() {
-        refuses(claims -> claims.expirationTime(null), "exp");
+        assertRejected(claims -> claims.expirationTime(null), "exp");
     }
 
     @ParameterizedTest
@@ -183,12 +183,12 @@ class TokensTest {
     void onlyAccessTokenTypesAreAccepted(String type, int status) {
         api.get(
                         "/v1/participants",
-                        bearing(KEY, new JOSEObjectType(type), anna("on-call").build()))
+                        bearerHeader(KEY, new JOSEObjectType(type), claimsWithRole("on-call").build()))
                 .expect(status);
     }
 
-    private void refuses(UnaryOperator<JWTClaimsSet.Builder> change, String why) {
-        String[] bearer = bearing(KEY, change.apply(anna("on-call")).build());
+    private void assertRejected(UnaryOperator<JWTClaimsSet.Builder> change, String why) {
+        String[] bearer = bearerHeader(KEY, change.apply(claimsWithRole("on-call")).build());
 
         assertThat(api.get("/v1/participants", bearer)
                         .expect(ProblemType.UNAUTHENTICATED)

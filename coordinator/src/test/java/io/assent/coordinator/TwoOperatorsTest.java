@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.test.context.TestPropertySource;
 
-/** Where one operator is not enough to resolve a branch. */
+/** Tests the two-person rule, under which a second operator must confirm the resolution of a branch. */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -42,11 +42,11 @@ class TwoOperatorsTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        isLed();
+        stubCommittedTransaction();
     }
 
-    private void isLed() {
-        group.answers(new LeaderAnswer.Shown(
+    private void stubCommittedTransaction() {
+        group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(
                         id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of(FakeGroup.branch("bank-b"))),
                 false));
@@ -61,29 +61,29 @@ class TwoOperatorsTest {
     }
 
     @Test
-    void nothingIsResolvedBeforeAnotherOneSaysTheSame() {
+    void resolvesABranchOnlyAfterASecondOperatorConfirmsTheSameOutcome() {
         Api.Reply first = resolve("anna", "ABORTED").expect(202);
         assertThat(first.text("/by")).isEqualTo("anna");
         assertThat(Instant.parse(first.text("/confirmBefore"))).isAfter(Instant.now());
 
         resolve("anna", "ABORTED").expect(202);
         resolve("berta", "COMMITTED").expect(202);
-        assertThat(group.asked()).isEmpty();
+        assertThat(group.requests()).isEmpty();
 
         assertThat(resolve("berta", "ABORTED").expect(200).text("/outcome")).isEqualTo("COMMITTED");
-        assertThat(group.lastAsked().argument())
+        assertThat(group.lastRequest().argument())
                 .isEqualTo(new Group.Resolution("bank-b", Outcome.ABORTED, "berta", "the disk is gone", "berta"));
 
         resolve("berta", "ABORTED").expect(202);
     }
 
     @Test
-    void aConfirmationIsNotLostWithTheLeader() {
+    void confirmationCanBeRetriedAfterALeaderChange() {
         resolve("anna", "ABORTED").expect(202);
-        group.answers(LeaderAnswer.Plain.LEADER_CHANGED);
+        group.respondWith(LeaderAnswer.Plain.LEADER_CHANGED);
         resolve("berta", "ABORTED").expect(ProblemType.NO_QUORUM);
 
-        isLed();
+        stubCommittedTransaction();
         resolve("berta", "ABORTED").expect(200);
     }
 }

@@ -6,9 +6,8 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Halts the process, as kill -9 does, when it passes a point whose file exists in a directory. The file is deleted
- * first, so that the process does not die again at once when it comes back, and so that a test sees that the point was
- * hit.
+ * Halts the process, like {@code kill -9}, when it reaches a crash point that is armed by a file of the same name. The
+ * file is deleted first, so that a restarted process survives and a test can see that the point was reached.
  */
 public final class CrashPoints {
 
@@ -21,7 +20,7 @@ public final class CrashPoints {
         this.directory = directory;
     }
 
-    /** The words of a type's name, as they stand in a point's: one-phase-result. */
+    /** Returns the object's class name in the format of crash points, such as {@code one-phase-result}. */
     static String nameOf(Object thing) {
         return thing.getClass()
                 .getSimpleName()
@@ -29,7 +28,7 @@ public final class CrashPoints {
                 .toLowerCase(Locale.ROOT);
     }
 
-    /** The process is at this point. One thread at a time: while the process ends, no other one passes a point. */
+    /** Halts if the point is armed. Synchronized, so that no other thread passes a point while the process halts. */
     public synchronized void pass(String point) {
         try {
             if (Files.deleteIfExists(directory.resolve(point))) {

@@ -14,8 +14,8 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 
 /**
- * Puts crash points around the log, the delivery and the answers of a coordinator. They are armed by files in the directory that
- * {@code assent.test.crash-points} names; without it, in one beside the data directory.
+ * Adds crash points around a coordinator's log, message delivery and HTTP responses. They are armed by files in the
+ * directory {@code assent.test.crash-points}, which by default is next to the data directory.
  */
 @AutoConfiguration
 public class CrashPointsAutoConfiguration {

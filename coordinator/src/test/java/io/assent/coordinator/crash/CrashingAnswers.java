@@ -7,10 +7,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.springframework.web.filter.OncePerRequestFilter;
 
-/**
- * Passes a crash point when an answer is ready and has not left. A node that brought the request to the leader passes
- * it too.
- */
+/** Passes a crash point when a response is ready but not yet sent, both on the leader and on a forwarding node. */
 final class CrashingAnswers extends OncePerRequestFilter {
 
     private final CrashPoints points;

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** A delivery that passes a crash point before and after each message is handed over, and when its reply is there. */
+/** Passes a crash point before and after each message is submitted, and when its reply arrives. */
 final class CrashingDelivery implements Delivery {
 
     private final Delivery delivery;

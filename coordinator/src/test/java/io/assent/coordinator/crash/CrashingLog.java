@@ -11,12 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A log that passes a crash point before and after each record is handed over, and when it is applied. */
+/** Passes a crash point before and after each log record is submitted, and when it is applied. */
 final class CrashingLog implements Log {
 
     private final Log log;
     private final CrashPoints points;
-    private final Map<BatchId, List<LogRecord>> underWay = new ConcurrentHashMap<>();
+    private final Map<BatchId, List<LogRecord>> inFlight = new ConcurrentHashMap<>();
 
     CrashingLog(Log log, CrashPoints points) {
         this.log = log;
@@ -27,21 +27,21 @@ final class CrashingLog implements Log {
     public void listen(Listener listener) {
         log.listen(new Listener() {
             @Override
-            public void applied(BatchId id, long index, long term, List<ApplyResult> facts) {
-                passAll("applied", underWay.getOrDefault(id, List.of()));
-                underWay.remove(id);
-                listener.applied(id, index, term, facts);
+            public void applied(BatchId id, long index, long term, List<ApplyResult> results) {
+                passAll("applied", inFlight.getOrDefault(id, List.of()));
+                inFlight.remove(id);
+                listener.applied(id, index, term, results);
             }
 
             @Override
             public void refused(BatchId id) {
-                underWay.remove(id);
+                inFlight.remove(id);
                 listener.refused(id);
             }
 
             @Override
             public void unknown(BatchId id) {
-                underWay.remove(id);
+                inFlight.remove(id);
                 listener.unknown(id);
             }
 
@@ -60,7 +60,7 @@ final class CrashingLog implements Log {
     @Override
     public void append(BatchId id, long term, List<LogRecord> batch) {
         passAll("before-append", batch);
-        underWay.put(id, batch);
+        inFlight.put(id, batch);
         log.append(id, term, batch);
         passAll("after-append", batch);
     }
@@ -71,7 +71,7 @@ final class CrashingLog implements Log {
         }
     }
 
-    /** A transaction is written down when it begins under a key, and when its members are frozen: two steps. */
+    /** Distinguishes the record of a begin with an idempotency key from the record that fixes the members. */
     private static String nameOf(LogRecord record) {
         return record instanceof LogRecord.Enrolled enrolled && enrolled.members() == null
                 ? "begun"

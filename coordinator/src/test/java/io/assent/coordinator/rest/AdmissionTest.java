@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** When a node takes no new transactions, on the test's clock. */
+/** Tests when an overloaded node rejects new transactions, using a manual clock. */
 class AdmissionTest {
 
     private static final int SOFT_LIMIT = 40;
@@ -31,11 +31,11 @@ class AdmissionTest {
     private final AtomicInteger started = new AtomicInteger();
 
     @AfterEach
-    void answer() {
+    void unblockRequests() {
         participant.complete(true);
     }
 
-    private void commitsWait(int count) {
+    private void startBlockedRequests(int count) {
         int expected = Math.min(PERMITS, started.get() + count);
         Executor server = admission.instrument(Thread::startVirtualThread);
         for (int i = 0; i < count; i++) {
@@ -79,24 +79,24 @@ class AdmissionTest {
     }
 
     @Test
-    void fewCallersAreAdmittedHoweverSlowTheNodeIs() {
-        commitsWait(SOFT_LIMIT);
+    void admitsUpToTheSoftLimitDespiteLongQueueTimes() {
+        startBlockedRequests(SOFT_LIMIT);
         hundredRequestsQueueFor(Duration.ofSeconds(5));
 
         assertAdmits();
     }
 
     @Test
-    void aSlowParticipantAndABurstAreNoOverload() {
-        commitsWait(2 * SOFT_LIMIT);
+    void admitsAboveTheSoftLimitWhileQueueTimesAreShort() {
+        startBlockedRequests(2 * SOFT_LIMIT);
         hundredRequestsQueueFor(Duration.ofMillis(50));
 
         assertAdmits();
     }
 
     @Test
-    void manyRequestsAndAStandingQueueAreRefusedUntilItIsGone() {
-        commitsWait(SOFT_LIMIT + 1);
+    void rejectsAboveTheSoftLimitUntilLongQueueTimesSubside() {
+        startBlockedRequests(SOFT_LIMIT + 1);
         hundredRequestsQueueFor(Duration.ofSeconds(1));
         assertThatThrownBy(admission::admit)
                 .hasMessageContaining("41 requests are in progress and it is short of CPU time");
@@ -108,10 +108,10 @@ class AdmissionTest {
 
     @Test
     void rejectsInProportionToTheQueueTimeWhileRejectedCallersAreWaiting() {
-        commitsWait(SOFT_LIMIT + 1);
+        startBlockedRequests(SOFT_LIMIT + 1);
         hundredRequestsQueueFor(Duration.ofSeconds(1));
         assertThat(rejectedAfterQueueing(2 * SOFT_LIMIT, Duration.ZERO)).isEqualTo(2 * SOFT_LIMIT);
-        answer();
+        unblockRequests();
         await().atMost(Duration.ofMinutes(1)).until(() -> inProgress() == 0);
 
         assertThat(rejectedAfterQueueing(1_000, Duration.ZERO)).isZero();
@@ -123,19 +123,19 @@ class AdmissionTest {
     }
 
     @Test
-    void whatTheHeapHasNoPlaceForWaitsAndIsNotLost() {
-        commitsWait(PERMITS + 50);
+    void requestsBeyondTheHeapLimitWaitAndRunLater() {
+        startBlockedRequests(PERMITS + 50);
         assertThatThrownBy(admission::admit).hasMessageContaining("short of heap memory");
         assertThat(started).hasValue(PERMITS);
 
-        answer();
+        unblockRequests();
         await().atMost(Duration.ofMinutes(1)).until(() -> inProgress() == 0);
         assertThat(started).hasValue(PERMITS + 50);
         assertAdmits();
     }
 
     @Test
-    void aRequestThatFailsIsNotCountedAnyMore() {
+    void failedRequestNoLongerCountsAsInProgress() {
         Executor closed = admission.instrument(request -> {
             throw new RejectedExecutionException();
         });

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 
-/** The limits of a request keep every decision within one entry of the log. */
+/** Tests that the request limits keep every decision within one log entry. */
 class LimitPropertiesTest {
 
     /** The header of an entry: format, node id of 64 characters, and two numbers. */
@@ -54,7 +54,7 @@ class LimitPropertiesTest {
 
     @ParameterizedTest
     @CsvSource({"128,1024,128", "221,1024,128", "1,32768,32768", "7,32768,128", "1024,100,128", "1024,1,1"})
-    void theLargestDecisionAndTheLargestEnrolmentFitAnEntry(int branches, int endpoint, int token) {
+    void largestPermittedDecisionAndEnrolmentEachFitOneLogEntry(int branches, int endpoint, int token) {
         LimitProperties limits = limits(branches, endpoint, token);
         List<Member> members =
                 IntStream.range(0, branches).mapToObj(i -> largest(limits, i)).toList();
@@ -70,7 +70,7 @@ class LimitPropertiesTest {
 
     @ParameterizedTest
     @CsvSource({"222,1024,128,221", "128,2048,128,116", "1024,256,128,684", "8,32768,128,7"})
-    void moreBranchesThanAnEntryHoldsAreRefusedWithTheNumberThatFits(int branches, int endpoint, int token, int most) {
+    void rejectsABranchLimitTooLargeForALogEntryAndStatesTheMaximum(int branches, int endpoint, int token, int most) {
         assertThatThrownBy(() -> limits(branches, endpoint, token))
                 .hasRootCauseInstanceOf(IllegalArgumentException.class)
                 .rootCause()
@@ -80,7 +80,7 @@ class LimitPropertiesTest {
     }
 
     @Test
-    void theDefaultsAreAllowed() {
+    void defaultLimitsAreValid() {
         LimitProperties limits = new Binder(new MapConfigurationPropertySource(Map.of()))
                 .bindOrCreate("assent.limits", LimitProperties.class);
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 
+/** Tests how the configured nodes are validated, and how replicas and slots are distributed. */
 class ClusterLayoutTest {
 
     private static List<ClusterProperties.Node> nodes(int count) {
@@ -51,13 +52,13 @@ class ClusterLayoutTest {
         "http://node_a:8081, node-a:9081, assent.cluster.nodes[0].url names the host node_a",
         "http://node-a:8081, node_a:9081, assent.cluster.nodes[0].raft names the host node_a"
     })
-    void anUnderscoreInAHostIsNamed(URI url, String raft, String words) {
+    void rejectsAHostWithAnUnderscoreAndNamesTheProperty(URI url, String raft, String words) {
         assertThatThrownBy(() -> layout("a", List.of(new ClusterProperties.Node("a", url, raft)), 1))
                 .hasMessageContaining(words);
     }
 
     @Test
-    void aNodeWithoutConfigurationIsAloneAndHoldsTheOnlyGroup() {
+    void defaultsToASingleNodeWithOneGroup() {
         ClusterLayout layout = layout("n1", List.of(), 1);
 
         assertThat(layout.isAlone()).isTrue();
@@ -67,7 +68,7 @@ class ClusterLayoutTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 7, 100, 1024})
-    void dealsEverySlotOnceAndEvenly(int groups) {
+    void distributesAllSlotsEvenlyOverTheGroups(int groups) {
         ClusterLayout layout = layout("n1", List.of(), groups);
 
         int next = 0;
@@ -83,7 +84,7 @@ class ClusterLayoutTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 7, 100, 1024})
-    void d2AKeyBelongsToTheOwnerOfItsSlot(int groups) {
+    void idempotencyKeyMapsToTheGroupThatOwnsItsSlot_D2(int groups) {
         ClusterLayout layout = layout("n1", List.of(), groups);
 
         for (int i = 0; i < 1_000; i++) {
@@ -98,7 +99,7 @@ class ClusterLayoutTest {
     }
 
     @Test
-    void everyNodeComputesTheSameFromTheSameNodesInAnyOrder() {
+    void placementIsTheSameOnEveryNodeRegardlessOfNodeOrder() {
         List<ClusterProperties.Node> shuffled = new ArrayList<>(nodes(5));
         Collections.reverse(shuffled);
 
@@ -123,7 +124,7 @@ class ClusterLayoutTest {
     }
 
     @Test
-    void aNodeMoreMovesFewReplicas() {
+    void addingANodeKeepsMostReplicasInPlace() {
         ClusterLayout before = layout("n1", nodes(5), 100);
         ClusterLayout after = layout("n1", nodes(6), 100);
 
@@ -142,18 +143,18 @@ class ClusterLayoutTest {
     }
 
     @Test
-    void baseUrlsHaveNoSlashAtTheirEnd() {
+    void stripsTheTrailingSlashFromNodeUrls() {
         assertThat(layout("n1", nodes(3), 1).self().url()).isEqualTo("http://127.0.0.1:8081");
     }
 
     @Test
-    void refusesANodeThatIsNotAmongTheNodes() {
+    void rejectsANodeIdThatIsNotInTheNodeList() {
         assertThatThrownBy(() -> layout("n9", nodes(3), 1))
                 .isInstanceOf(InvalidConfigurationPropertyValueException.class);
     }
 
     @Test
-    void refusesTwoNodesWithTheSameIdUrlOrAddress() {
+    void rejectsTwoNodesWithTheSameIdUrlOrAddress() {
         List<ClusterProperties.Node> twice = new ArrayList<>(nodes(2));
         twice.add(nodes(1).getFirst());
 

@@ -24,11 +24,12 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 
+/** Tests that the forwarder limits the duration and size of another node's response. */
 class ForwarderTest {
 
     @Test
     @Timeout(60)
-    void peerThatFreezesInTheBodyReleasesTheRequestAndItsPermit() throws Exception {
+    void stalledResponseBodyTimesOutAndReleasesTheConnectionAndPermit() throws Exception {
         ClusterProperties onePermit = new Binder(new MapConfigurationPropertySource(Map.of("cluster.max-forwarded", "1", "cluster.connect-timeout", "30s")))
                 .bindOrCreate("cluster", ClusterProperties.class);
         Forwarder forwarder = new Forwarder(onePermit, Tls.jvmDefault("unused"));
