@@ -85,7 +85,8 @@ class DeliveryConfiguration {
                 new CallerRunsPolicy());
     }
 
-    private static ScheduledExecutorService timer() {
+    /** Creates the timer for request timeouts, retries and the removal of idle queues. Overridden in tests. */
+    ScheduledExecutorService timer() {
         ScheduledThreadPoolExecutor timer =
                 new ScheduledThreadPoolExecutor(1, daemonThreadFactory("assent-delivery-timer-"));
         timer.setRemoveOnCancelPolicy(true);

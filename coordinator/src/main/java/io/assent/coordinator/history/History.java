@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -24,6 +23,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /**
@@ -48,6 +48,7 @@ public final class History implements Archive, DisposableBean {
 
     private final HistoryProperties properties;
     private final SteadyClock clock;
+    private final Timeouts timeouts;
     private final HistoryStore store;
     private final ArrayBlockingQueue<Pending> queue = new ArrayBlockingQueue<>(CAPACITY);
     private final Counter droppedCommits;
@@ -62,9 +63,23 @@ public final class History implements Archive, DisposableBean {
         }
     }
 
+    /** The time limits of {@link History#look} and {@link History#destroy}. */
+    record Timeouts(Duration scan, Duration flush) {}
+
+    @Autowired
     History(HistoryProperties properties, NodeProperties node, SteadyClock clock, MeterRegistry meters) {
+        this(properties, node, clock, meters, new Timeouts(Duration.ofSeconds(1), Duration.ofSeconds(3)));
+    }
+
+    History(
+            HistoryProperties properties,
+            NodeProperties node,
+            SteadyClock clock,
+            MeterRegistry meters,
+            Timeouts timeouts) {
         this.properties = properties;
         this.clock = clock;
+        this.timeouts = timeouts;
         store = new HistoryStore(node.dataDir(), properties.minFree().toBytes());
         droppedCommits = counter(meters, "committed");
         droppedAborts = counter(meters, "aborted");
@@ -165,7 +180,7 @@ public final class History implements Archive, DisposableBean {
      * @return false if the scan timed out or the history could not be read
      */
     public boolean look(long from, long to, LongPredicate wanted, Consumer<Listed> reader) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+        long end = System.nanoTime() + timeouts.scan().toNanos();
         return read(
                 () -> {
                     HistoryStore.BatchHeader last = null;
@@ -213,7 +228,7 @@ public final class History implements Archive, DisposableBean {
     public void destroy() throws InterruptedException {
         closed = true;
         LockSupport.unpark(writer);
-        writer.join(TimeUnit.SECONDS.toMillis(3));
+        writer.join(timeouts.flush().toMillis());
         store.close();
     }
 }

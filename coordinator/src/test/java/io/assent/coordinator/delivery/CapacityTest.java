@@ -9,6 +9,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -62,7 +63,7 @@ class CapacityTest {
         assertThat(listener.free).isEmpty();
 
         participant.letGo();
-        await().until(() -> listener.replies.size() == 4 + Delivery.QUEUE_CAPACITY);
+        await().until(() -> listener.replies.size() == 4 + Delivery.QUEUE_CAPACITY && !listener.free.isEmpty());
         assertThat(listener.free).containsExactly(endpoint);
     }
 
@@ -149,6 +150,7 @@ class CapacityTest {
 
     @Test
     void withdrawnMessagesAreNotSentAndTheirRepliesNotTold() {
+        use("threads", "1");
         Recorder replaced = new Recorder();
         participant.hold();
         station.offer(endpoint, Mail.commit(1), replaced);
@@ -162,6 +164,7 @@ class CapacityTest {
         participant.letGo();
 
         await().until(() -> listener.replies.size() == 3 + 5);
+        station.awaitResponses(endpoint);
         assertThat(replaced.replies).isEmpty();
         assertThat(replaced.failed).isEmpty();
         assertThat(participant.messages())
@@ -187,6 +190,7 @@ class CapacityTest {
 
     @Test
     void aNewTableMayOfferWhatTheOldOneHadUnderWay() {
+        use("threads", "1");
         Recorder replaced = new Recorder();
         participant.hold();
         station.offer(endpoint, Mail.commit(1), replaced);
@@ -197,17 +201,19 @@ class CapacityTest {
         participant.letGo();
 
         await().until(() -> listener.replies.size() == 1);
+        station.awaitResponses(endpoint);
         assertThat(replaced.replies).isEmpty();
     }
 
     @Test
     void aLaneThatRestsIsGivenUpWithItsMetrics() {
-        use("lane-idle", "1s");
+        use("lane-idle", "1h");
         station.offer(endpoint, Mail.commit(1), listener);
         await().until(() -> listener.replies.size() == 1);
         assertThat(station.breakers.find(endpoint)).isPresent();
         assertThat(station.bulkheads.find(endpoint)).isPresent();
 
+        station.clock.advance(Duration.ofHours(1));
         await().until(() -> station.lanes.size() == 0);
         assertThat(station.breakers.find(endpoint)).isEmpty();
         assertThat(station.bulkheads.find(endpoint)).isEmpty();

@@ -3,6 +3,7 @@ package io.assent.coordinator.delivery;
 import static io.assent.coordinator.delivery.Station.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.coordinator.leader.AdjustableClock;
 import io.assent.coordinator.leader.Delivery;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.security.AllowedEndpoints;
@@ -13,7 +14,9 @@ import io.github.resilience4j.springboot.circuitbreaker.autoconfigure.CircuitBre
 import io.github.resilience4j.springboot.circuitbreaker.autoconfigure.CircuitBreakerMetricsAutoConfiguration;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -24,6 +27,7 @@ import org.springframework.context.annotation.Bean;
 
 class DeliveryConfigurationTest {
 
+    private final AdjustableClock clock = new AdjustableClock();
     private final ApplicationContextRunner node = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(
                     BulkheadAutoConfiguration.class,
@@ -32,18 +36,14 @@ class DeliveryConfigurationTest {
                     CircuitBreakerMetricsAutoConfiguration.class,
                     SslAutoConfiguration.class))
             .withUserConfiguration(DeliveryConfiguration.class, Others.class)
-            .withPropertyValues("assent.delivery.lane-idle=1s");
+            .withBean(SteadyClock.class, clock::steadyClock)
+            .withPropertyValues("assent.delivery.lane-idle=1h");
 
     @EnableConfigurationProperties(DeliveryProperties.class)
     static class Others {
         @Bean
         MeterRegistry meters() {
             return new SimpleMeterRegistry();
-        }
-
-        @Bean
-        SteadyClock clock() {
-            return new SteadyClock();
         }
 
         @Bean
@@ -82,6 +82,8 @@ class DeliveryConfigurationTest {
                                 .tag("name", name)
                                 .gauge())
                         .isNotNull();
+
+                clock.advance(Duration.ofHours(1));
                 await().until(() -> meters.getMeters().stream()
                         .noneMatch(meter -> name.equals(meter.getId().getTag("name"))));
             }
@@ -98,8 +100,11 @@ class DeliveryConfigurationTest {
 
     @Test
     void itsThreadsEndWithIt() {
+        // The nodes of other tests in this JVM have threads with the same names.
+        Set<Thread> existing = Thread.getAllStackTraces().keySet();
         node.run(context -> context.getBean(Delivery.class));
         await().until(() -> Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> !existing.contains(thread))
                 .noneMatch(thread -> thread.getName().startsWith("assent-delivery")));
     }
 }

@@ -7,6 +7,7 @@ import com.github.tomakehurst.wiremock.client.WireMock;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -123,6 +124,7 @@ class EndpointQueuesTest {
 
     @Test
     void aMessageWithoutReplyIsSentAgainAloneUntilItIsAnswered() {
+        use("threads", "1"); // Keeps the notifications in order.
         ConcurrentMap<Message, AtomicInteger> seen = new ConcurrentHashMap<>();
         participant.answers(message -> {
             int times = seen.computeIfAbsent(message, m -> new AtomicInteger()).incrementAndGet();
@@ -172,6 +174,7 @@ class EndpointQueuesTest {
 
     @Test
     void unknownTypesAndFieldsAreIgnored() {
+        use("threads", "1"); // Keeps the notifications in order.
         participant.once(WireMock.okJson("""
                 {"version":2,"replies":[
                   {"transaction":"%1$s","branch":"bank-a","type":"PERHAPS","vote":{"weight":3}},
@@ -187,6 +190,7 @@ class EndpointQueuesTest {
 
     @Test
     void aReplyThatDoesNotAnswerIsToldAndTheMessageStays() {
+        use("threads", "1"); // Keeps the notifications in order.
         AtomicInteger times = new AtomicInteger();
         participant.answers(message -> times.incrementAndGet() == 1
                 ? Optional.of(new Reply.Expired(message.transaction(), message.branch()))
@@ -241,10 +245,10 @@ class EndpointQueuesTest {
             int requests = i;
             await().until(() -> participant.worked().size() == requests);
         }
-        long deadline = station.clock.millis() + 50;
+        long deadline = station.clock.millis() + 60_000;
         station.offer(participant, Mail.prepare(5, deadline), listener);
         station.offer(participant, Mail.prepare(6, deadline + 60_000), listener);
-        await().until(() -> station.clock.millis() >= deadline);
+        station.clock.advance(Duration.ofMinutes(1));
         participant.letGo();
 
         await().until(() -> listener.replies.size() == 5);
@@ -257,7 +261,7 @@ class EndpointQueuesTest {
 
     @Test
     void horizonsTravelWithTheFirstMessagesAndAgainWhenTheyAreDue() {
-        use("horizon-interval", "1s");
+        use("horizon-interval", "1m");
         station.horizons.add("0".repeat(40));
         for (int i = 1; i <= 3; i++) {
             station.offer(participant, Mail.commit(i), listener);
@@ -265,16 +269,14 @@ class EndpointQueuesTest {
             await().until(() -> listener.replies.size() == replies);
         }
         assertThat(participant.worked().get(0).horizons()).containsExactly("0".repeat(40));
+        assertThat(participant.worked().get(1).horizons()).isNull();
+        assertThat(participant.worked().get(2).horizons()).isNull();
 
-        AtomicInteger next = new AtomicInteger(3);
-        await().until(() -> {
-            station.offer(participant, Mail.commit(next.incrementAndGet()), listener);
-            return participant.worked().stream()
-                            .filter(batch -> batch.horizons() != null)
-                            .count()
-                    >= 2;
-        });
-        assertThat(participant.worked()).anyMatch(batch -> batch.horizons() == null);
+        station.clock.advance(Duration.ofMinutes(1));
+        station.offer(participant, Mail.commit(4), listener);
+
+        await().until(() -> listener.replies.size() == 4);
+        assertThat(participant.worked().get(3).horizons()).containsExactly("0".repeat(40));
     }
 
     @Test

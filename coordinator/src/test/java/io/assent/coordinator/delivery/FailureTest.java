@@ -15,6 +15,9 @@ import io.assent.coordinator.security.TestSecurity;
 import io.assent.launcher.Ports;
 import io.assent.protocol.message.MessageForm;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.StateTransition;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -45,7 +48,22 @@ class FailureTest {
         participant.once(first);
         station.offer(participant, Mail.commit(1), listener);
 
-        await().until(() -> listener.replies.size() == 1);
+        assertDeliveredOnSecondAttempt(error, result);
+    }
+
+    /** Times out the first request, which receives the given slow response, and asserts that the retry succeeds. */
+    private void assertRetriesAfterTimeout(ResponseDefinitionBuilder first) {
+        participant.once(first);
+        station.offer(participant, Mail.commit(1), listener);
+        await().until(() -> participant.arrived().size() == 1);
+
+        station.expireRequestTimeouts();
+
+        assertDeliveredOnSecondAttempt("did not send a complete response within 120.0 s", "timeout");
+    }
+
+    private void assertDeliveredOnSecondAttempt(String error, String result) {
+        await().until(() -> listener.replies.size() == 1 && !listener.errors.isEmpty());
         assertThat(listener.errors).hasSize(1);
         assertThat(listener.errors.get(0)).contains(error);
         assertThat(participant.arrived()).hasSize(2);
@@ -121,17 +139,14 @@ class FailureTest {
 
     @Test
     void aRequestWithoutAnswerEnds() {
-        use("request-timeout", "300ms");
-        survives(aResponse().withFixedDelay(30_000), "did not send a complete response within 0.3 s", "timeout");
+        assertRetriesAfterTimeout(aResponse().withFixedDelay(30_000));
     }
 
     @Test
     void anAnswerThatStopsInTheMiddleEnds() {
-        use("request-timeout", "300ms");
-        survives(
-                okJson("{\"replies\":[]}").withChunkedDribbleDelay(3, 60_000),
-                "did not send a complete response within 0.3 s",
-                "timeout");
+        // The headers arrive with the first chunk, after 2 ms. The whole body would take two minutes.
+        String body = "{\"replies\":[]" + " ".repeat(60_000) + "}";
+        assertRetriesAfterTimeout(okJson(body).withChunkedDribbleDelay(60_000, 120_000));
     }
 
     @Test
@@ -168,7 +183,7 @@ class FailureTest {
         station.lanes.offer(endpoint, Mail.many(endpoint, 1, 20, Mail::commit), listener);
 
         await().until(() -> listener.replies.size() == 19);
-        await().until(() -> !listener.failed.isEmpty());
+        await().until(() -> !listener.errors.isEmpty());
         assertThat(listener.failed).containsOnly(Mail.commit(7));
         assertThat(listener.errors).allMatch(error -> error.contains("even a single message"));
     }
@@ -232,16 +247,17 @@ class FailureTest {
 
     @Test
     void aFailingEndpointIsTriedByOneRequestAtATime() {
-        participant.always(aResponse().withStatus(503));
-        for (int i = 1; i <= 3; i++) {
-            station.offer(participant, Mail.commit(i), listener);
-        }
-        await().until(() -> listener.failed.contains(Mail.commit(3)));
-        participant.recovers();
+        use("threads", "1");
+        participant.once(aResponse().withStatus(503));
         participant.hold();
-        int before = participant.worked().size();
-        await().until(() -> participant.worked().size() > before);
+        String endpoint = participant.endpoint();
+        station.lanes.offer(endpoint, Mail.many(endpoint, 1, 3, Mail::commit), listener);
+        await().until(() -> participant.worked().size() == 1);
+        assertThat(listener.failed).contains(Mail.commit(3));
+
         station.offer(participant, Mail.commit(4), listener);
+        station.awaitSubmittedTasks();
+        assertThat(station.lanes.queuedCount()).as("messages behind the retry").isOne();
         participant.letGo();
 
         await().until(() -> listener.replies.size() == 4);
@@ -250,17 +266,19 @@ class FailureTest {
 
     @Test
     void theBreakerOpensAndHalfOpensAndCloses() {
+        use("retry-delay", "1ms");
         participant.always(aResponse().withStatus(503));
         // A PREPARE makes the lane try at least once a second.
         station.offer(participant, Mail.prepare(1, station.clock.millis() + 600_000), listener);
         CircuitBreaker breaker = breakerOnceMade();
+        List<StateTransition> transitions = new CopyOnWriteArrayList<>();
+        breaker.getEventPublisher().onStateTransition(event -> transitions.add(event.getStateTransition()));
         await().until(() -> breaker.getState() == CircuitBreaker.State.OPEN);
-        await().until(() -> breaker.getState() == CircuitBreaker.State.HALF_OPEN
-                || breaker.getMetrics().getNumberOfNotPermittedCalls() > 0);
         participant.recovers();
 
         await().until(() -> listener.replies.size() == 1);
         assertThat(breaker.getState()).isEqualTo(CircuitBreaker.State.CLOSED);
+        assertThat(transitions).endsWith(StateTransition.OPEN_TO_HALF_OPEN, StateTransition.HALF_OPEN_TO_CLOSED);
     }
 
     private CircuitBreaker breakerOnceMade() {
@@ -270,6 +288,7 @@ class FailureTest {
 
     @Test
     void aRefusedConnectionIsNamedAndMessagesWaitForTheEndpoint() {
+        use("threads", "1"); // Keeps the notifications in order.
         int port = Ports.free();
         String endpoint = "http://127.0.0.1:" + port + "/assent/v1/branches";
         station.offer(endpoint, Mail.commit(1), listener);
@@ -286,6 +305,7 @@ class FailureTest {
 
     @Test
     void aHostWithoutAddressIsNamed() {
+        use("threads", "1"); // Keeps the notifications in order.
         station.offer("http://no-such-host.invalid:8091/", Mail.commit(1), listener);
         await().until(() -> !listener.errors.isEmpty());
         assertThat(listener.errors.get(0))

@@ -114,8 +114,8 @@ final class FakeParticipant implements AutoCloseable {
 
     /** Takes back what {@link #always} said. */
     void recovers() {
-        server.resetMappings();
-        server.stubFor(post(PATH).atPriority(9).willReturn(aResponse().withTransformers("working")));
+        // The newest stub wins. Removing the old stubs first would let a concurrent request receive a 404.
+        always(aResponse().withTransformers("working"));
     }
 
     /** Lets requests wait, from now until {@link #letGo}. */

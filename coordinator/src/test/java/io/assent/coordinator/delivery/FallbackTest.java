@@ -52,10 +52,10 @@ class FallbackTest {
         assertThat(fallback.messages())
                 .extracting(MessageForm::type)
                 .containsExactlyInAnyOrder("COMMIT", "ABORT", "INQUIRE", "PRE_COMMIT");
-        assertThat(listener.failed)
+        await().untilAsserted(() -> assertThat(listener.failed)
                 .filteredOn(Mail.commit(2)::equals)
                 .as("tries at the endpoint")
-                .hasSizeGreaterThanOrEqualTo(3);
+                .hasSizeGreaterThanOrEqualTo(3));
         assertThat(listener.repliedTo).noneMatch(Message.Prepare.class::isInstance);
     }
 

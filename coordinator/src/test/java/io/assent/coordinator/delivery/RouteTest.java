@@ -6,6 +6,7 @@ import io.assent.coordinator.delivery.DeliveryResult.Result;
 import io.github.resilience4j.bulkhead.BulkheadRegistry;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.random.RandomGenerator;
@@ -155,7 +156,7 @@ class RouteTest {
     @Test
     void theBreakerShutsTheRouteForASecond() {
         CircuitBreaker breaker = breakers.circuitBreaker(URL);
-        breaker.transitionToOpenState();
+        breaker.transitionToOpenStateFor(Duration.ofHours(1)); // The breaker uses the real clock.
         assertThat(route.tryAcquire(0, true)).isFalse();
         assertThat(route.availableAt(true)).isEqualTo(1_000);
         breaker.transitionToClosedState();

@@ -1,18 +1,23 @@
 package io.assent.coordinator.delivery;
 
+import io.assent.coordinator.leader.AdjustableClock;
 import io.assent.coordinator.leader.Delivery.Listener;
-import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.message.Message;
+import io.github.resilience4j.bulkhead.Bulkhead;
 import io.github.resilience4j.bulkhead.BulkheadRegistry;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
@@ -24,13 +29,19 @@ import org.springframework.boot.ssl.SslBundles;
 /** Endpoint queues with real HTTP, made by the same configuration as in a node, and what surrounds them. */
 final class Station implements AutoCloseable {
 
-    final SteadyClock clock = new SteadyClock();
+    /** Longer than {@link #await} waits, so that only {@link #expireRequestTimeouts} makes a request time out. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final long SWEEP_MILLIS = 20;
+
+    final AdjustableClock clock = new AdjustableClock();
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final BulkheadRegistry bulkheads = BulkheadRegistry.ofDefaults();
     final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
     final List<String> forbidden = new CopyOnWriteArrayList<>();
     final List<String> horizons = new CopyOnWriteArrayList<>();
     final EndpointQueues lanes;
+    private final List<Runnable> requestTimeouts = new CopyOnWriteArrayList<>();
 
     /** Endpoint queues with these settings, given as names below {@code assent.delivery.} and values, in turns. */
     Station(String... settings) {
@@ -39,13 +50,18 @@ final class Station implements AutoCloseable {
 
     Station(SslBundles bundles, Credentials credentials, String... settings) {
         DeliveryProperties properties = settings(settings);
-        DeliveryConfiguration configuration = new DeliveryConfiguration(bundles, new Allowed(), credentials);
+        DeliveryConfiguration configuration = new DeliveryConfiguration(bundles, new Allowed(), credentials) {
+            @Override
+            ScheduledExecutorService timer() {
+                return new ControlledTimer();
+            }
+        };
         lanes = configuration.lanes(
                 properties,
                 () -> List.copyOf(horizons),
                 configuration.circuits(properties, bulkheads, breakers),
                 meters,
-                clock);
+                clock.steadyClock());
     }
 
     /** Waits generously: the machine may be busy. */
@@ -55,6 +71,8 @@ final class Station implements AutoCloseable {
 
     static DeliveryProperties settings(String... settings) {
         Map<String, String> values = new HashMap<>();
+        values.put("assent.delivery.connect-timeout", "1m");
+        values.put("assent.delivery.request-timeout", REQUEST_TIMEOUT.toString());
         for (int i = 0; i < settings.length; i += 2) {
             values.put("assent.delivery." + settings[i], settings[i + 1]);
         }
@@ -71,9 +89,52 @@ final class Station implements AutoCloseable {
         return lanes.offer(endpoint, List.of(Mail.to(endpoint, message)), listener);
     }
 
+    /** Runs the timeout tasks of all requests so far, as if the request timeout had elapsed. */
+    void expireRequestTimeouts() {
+        await().until(() -> !requestTimeouts.isEmpty());
+        requestTimeouts.forEach(Runnable::run);
+    }
+
+    /** Waits until the delivery thread has run all tasks submitted so far. Requires the setting {@code threads=1}. */
+    void awaitSubmittedTasks() {
+        // The delivery thread reports a forbidden endpoint without sending a request.
+        Recorder marker = new Recorder();
+        forbidden.add("marker");
+        offer("marker", Mail.abort(0), marker);
+        await().until(() -> !marker.errors.isEmpty());
+        lanes.withdraw(marker);
+    }
+
+    /** Waits until all responses of the endpoint have been processed. Requires the setting {@code threads=1}. */
+    void awaitResponses(String endpoint) {
+        Bulkhead.Metrics permits = bulkheads.find(endpoint).orElseThrow().getMetrics();
+        await().until(() -> permits.getAvailableConcurrentCalls() == permits.getMaxAllowedConcurrentCalls());
+        awaitSubmittedTasks();
+    }
+
     @Override
     public void close() {
         lanes.close();
+    }
+
+    /** Records the timeout task of each request, and checks for idle queues more often than a node does. */
+    private final class ControlledTimer extends ScheduledThreadPoolExecutor {
+        ControlledTimer() {
+            super(1, Thread.ofPlatform().daemon().factory());
+        }
+
+        @Override
+        public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+            if (unit.toMillis(delay) == REQUEST_TIMEOUT.toMillis()) {
+                requestTimeouts.add(task);
+            }
+            return super.schedule(task, delay, unit);
+        }
+
+        @Override
+        public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, long initialDelay, long delay, TimeUnit unit) {
+            return super.scheduleWithFixedDelay(task, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+        }
     }
 
     /** All but what a test forbids, as long as it does. */

@@ -3,7 +3,6 @@ package io.assent.coordinator.history;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
-import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
 import io.assent.coordinator.leader.Listed;
@@ -31,6 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,7 @@ import org.springframework.util.unit.DataSize;
 /** Finished transactions stay readable, and nothing that is wrong with their file reaches who ends transactions. */
 class HistoryTest {
 
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final long NOW = 1_769_860_800_000L;
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
     private static final Timeline TIMELINE = new Timeline(
@@ -70,9 +72,14 @@ class HistoryTest {
                 new HistoryProperties(selection, Duration.ofDays(7), DataSize.ofMegabytes(100), minFree),
                 new NodeProperties("n1", data),
                 new SteadyClock(),
-                meters);
+                meters,
+                new History.Timeouts(TIMEOUT, TIMEOUT));
         opened.add(history);
         return history;
+    }
+
+    private static ConditionFactory await() {
+        return Awaitility.await().atMost(TIMEOUT);
     }
 
     private static TransactionId id(long number) {
@@ -242,8 +249,7 @@ class HistoryTest {
                 .redirectOutput(said.toFile())
                 .start();
         try {
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() -> Files.readString(said).contains("sql>"));
+            await().until(() -> Files.readString(said).contains("sql>"));
             History history = open(Selection.ALL, directory);
 
             history.add(ended(1, null), () -> TIMELINE);

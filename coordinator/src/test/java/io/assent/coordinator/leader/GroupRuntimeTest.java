@@ -12,6 +12,7 @@ import static org.mockito.Mockito.when;
 
 import io.assent.coordinator.paxos.PaxosCommit;
 import io.assent.protocol.TransactionId;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +23,9 @@ class GroupRuntimeTest {
 
     @Test
     void aLeaderWhoseDiskIsLowStillDrainsAndTransfersBeforeItStops() throws Exception {
-        Stage stage = Stage.founded();
+        // The long drain timeout ensures that only the loss of leadership completes the drain.
+        Stage stage = Stage.founded(
+                new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofHours(1), Duration.ofMinutes(5)));
         TransactionId unknown = stage.begin();
         Log log = spy(stage.log);
         doNothing().when(log).listen(any());
