@@ -58,7 +58,7 @@ class ActivityTest {
     }
 
     @Test
-    void addsUpTheNodesAndRanksAbortReasons() {
+    void sumsTheCountsOfAllNodesAndRanksAbortReasons() {
         first.finish(7, "committed", "none");
         first.finish(2, "aborted", "timeout");
         first.finish(2, "aborted", "vote_no");

@@ -8,6 +8,7 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests which nodes block new transactions when they are low on disk space. */
 class DiskQuorumTest {
 
     /** Each letter is a node, and "a" is the leader. */
@@ -26,7 +27,7 @@ class DiskQuorumTest {
         "abcde, '', bc,  ''",
         "abcde, '', bcd, bcd"
     })
-    void theLeaderAndAMajorityNeedRoom(String members, String unresponsive, String low, String blockers) {
+    void lowDiskSpaceBlocksAGroupUnlessTheLeaderAndAMajorityHaveSpace(String members, String unresponsive, String low, String blockers) {
         List<Log.Replica> replicas = nodes(members).stream()
                 .map(node -> new Log.Replica(node, node, roleOf(node, unresponsive), null, null))
                 .toList();

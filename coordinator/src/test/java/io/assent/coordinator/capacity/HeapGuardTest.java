@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The guard on a heap of 1,000 bytes. */
+/** Tests when the guard reports a heap shortage, using a simulated heap of 1,000 bytes and a manual clock. */
 class HeapGuardTest {
 
     private long live;
@@ -49,7 +49,7 @@ class HeapGuardTest {
     }
 
     @Test
-    void garbageIsNoShortage() {
+    void reportsNoShortageWhenTheHeapIsFullOfGarbage() {
         assertThat(isShortAfter(0, 100, 890)).isFalse();
     }
 
@@ -72,7 +72,7 @@ class HeapGuardTest {
     }
 
     @Test
-    void anIdleNodeRecoversWithoutSpendingItsTimeOnCollections() {
+    void waits30SecondsBetweenCollectionsAndThenDetectsTheEndOfAShortage() {
         assertThat(isShortAfter(0, 900, 0)).isTrue();
         assertThat(isShortAfter(29, 100, 800)).isTrue();
         assertThat(collections).isEqualTo(1);

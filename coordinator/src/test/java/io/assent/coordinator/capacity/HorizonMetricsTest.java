@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests the metric for how far the expiry of old outcomes lags behind the retention period. */
 class HorizonMetricsTest {
 
     private static final long DAY = Duration.ofDays(1).toMillis();
@@ -30,7 +31,7 @@ class HorizonMetricsTest {
     }
 
     @Test
-    void countsFromTheCheckThatShouldHavePassedTheOldestMark() {
+    void measuresLagFromWhenTheOldestRetainedOutcomeShouldHaveExpired() {
         assertThat(lag(0, DAY)).isZero();
         assertThat(lag(0, DAY + CHECK_INTERVAL + 9_000)).isEqualTo(8_000);
         assertThat(lag(10, DAY + CHECK_INTERVAL + 9_000)).isEqualTo(4_000);

@@ -12,13 +12,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the guard on a real heap, in a JVM of its own for each collector. */
+/** Tests the heap guard on a real heap, in a separate JVM for each garbage collector. */
 @SystemTest
 class JvmHeapTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"G1", "Serial", "Parallel", "Z"})
-    void onlyLiveDataIsAShortage(String collector) {
+    void reportsAShortageOnlyWhileLiveDataFillsTheHeap(String collector) {
         String output = Command.of(
                         Jvm.tool("java"),
                         "-Xmx128m",

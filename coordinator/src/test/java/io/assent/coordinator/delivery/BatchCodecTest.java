@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JacksonException;
 
+/** Tests the JSON encoding of message batches and the decoding of replies. */
 class BatchCodecTest {
 
     private static final String ODD_CHARACTERS = "ab-_.\"\\/\u0000\u0007\n\u007f\u00e9\u20ac\ud83d\ude00";
@@ -27,7 +28,7 @@ class BatchCodecTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-    void noMessageIsLongerThanExpected(long seed) {
+    void anEncodedMessageNeverExceedsItsEstimatedLength(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < 200; i++) {
             Message message = message(random, i);
@@ -45,11 +46,11 @@ class BatchCodecTest {
         }
         Integer calls = Integer.MIN_VALUE;
         return switch (random.nextInt(5)) {
-            case 0 -> new Message.Prepare(Mail.id(number), branch, term, members, 10_000, text(random), calls);
-            case 1 -> new Message.Commit(Mail.id(number), branch, term, members);
-            case 2 -> new Message.CommitOnePhase(Mail.id(number), branch, term, text(random), calls);
-            case 3 -> new Message.Inquire(Mail.id(number), branch, term, false, text(random));
-            default -> new Message.Abort(Mail.id(number), branch, term);
+            case 0 -> new Message.Prepare(TestMessages.id(number), branch, term, members, 10_000, text(random), calls);
+            case 1 -> new Message.Commit(TestMessages.id(number), branch, term, members);
+            case 2 -> new Message.CommitOnePhase(TestMessages.id(number), branch, term, text(random), calls);
+            case 3 -> new Message.Inquire(TestMessages.id(number), branch, term, false, text(random));
+            default -> new Message.Abort(TestMessages.id(number), branch, term);
         };
     }
 
@@ -62,8 +63,8 @@ class BatchCodecTest {
     }
 
     @Test
-    void aPrepareTellsTheTimeThatIsLeftWhenItIsSent() {
-        byte[] body = codec.encode(List.of(Mail.prepare(1, 12_500)), List.of("h"), 10_000);
+    void encodesTheRemainingTimeAsTheTimeoutOfAPrepare() {
+        byte[] body = codec.encode(List.of(TestMessages.prepare(1, 12_500)), List.of("h"), 10_000);
         assertThat(new String(body, UTF_8))
                 .contains("\"timeout\":\"PT2.5S\"")
                 .contains("\"token\":\"t\",\"calls\":1")
@@ -72,11 +73,11 @@ class BatchCodecTest {
     }
 
     @Test
-    void aMessageThatNamesTheMostMembersWithTheLongestUrlsFitsARequest() {
+    void theLargestPossibleMessageFitsInOneRequest() {
         List<Member> members = IntStream.range(0, 221)
                 .mapToObj(i -> Member.of("%064d".formatted(i), "u".repeat(1_024)))
                 .toList();
-        Message message = new Message.Prepare(Mail.id(1), "b".repeat(64), 1, members, 10_000, "t".repeat(128), 1);
+        Message message = new Message.Prepare(TestMessages.id(1), "b".repeat(64), 1, members, 10_000, "t".repeat(128), 1);
         List<String> horizons = Collections.nCopies(10_000, "h".repeat(40));
 
         assertThat(codec.encode(List.of(message), horizons, 0)).hasSizeLessThan(512 * 1024);
@@ -84,13 +85,13 @@ class BatchCodecTest {
     }
 
     @Test
-    void moreHorizonsThanFitAreLeftOut() {
+    void omitsRetentionHorizonsThatDoNotFitInTheRequest() {
         List<String> many = Collections.nCopies(10_000, "h".repeat(40));
         assertThat(codec.encode(List.of(), many, 0)).hasSizeLessThan(BatchCodec.ENVELOPE_BYTES);
     }
 
     @Test
-    void theHorizonsThatAreLeftOutVary() {
+    void eventuallySendsEveryRetentionHorizonWhenNotAllFitInOneRequest() {
         List<String> many =
                 IntStream.range(0, 1_024).mapToObj("horizon-%04d"::formatted).toList();
         String sent = Stream.generate(() -> new String(codec.encode(List.of(), many, 0), UTF_8))
@@ -100,21 +101,21 @@ class BatchCodecTest {
     }
 
     @Test
-    void whatCannotBeReadIsLeftOut() {
-        String ack = "{\"transaction\":\"" + Mail.id(1) + "\",\"branch\":\"b\",\"type\":\"ACK\"}";
+    void skipsMalformedRepliesAndDecodesTheRest() {
+        String ack = "{\"transaction\":\"" + TestMessages.id(1) + "\",\"branch\":\"b\",\"type\":\"ACK\"}";
         String body = "{\"replies\":[null,5,[],{},{\"transaction\":7},{\"branch\":[]}," + ack + "]}";
-        assertThat(codec.decode(body.getBytes(UTF_8))).containsExactly(new Reply.Acknowledged(Mail.id(1), "b"));
+        assertThat(codec.decode(body.getBytes(UTF_8))).containsExactly(new Reply.Acknowledged(TestMessages.id(1), "b"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "nothing", "[]", "5", "\"text\"", "{\"replies\":5", "{\"replies\":[]} and more"})
-    void anAnswerThatIsNoneIsAnError(String body) {
+    void rejectsAResponseThatIsNotASingleJsonObject(String body) {
         assertThatThrownBy(() -> codec.decode(body.getBytes(UTF_8))).isInstanceOf(JacksonException.class);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"{}", "{\"replies\":null}", "{\"replies\":[]}", "{\"later\":{\"a\":1}}"})
-    void anAnswerWithoutRepliesIsNoError(String body) {
+    void decodesAResponseWithoutRepliesAsAnEmptyList(String body) {
         assertThat(codec.decode(body.getBytes(UTF_8))).isEmpty();
     }
 }

@@ -1,6 +1,6 @@
 package io.assent.coordinator.delivery;
 
-import static io.assent.coordinator.delivery.Station.await;
+import static io.assent.coordinator.delivery.DeliveryFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.AdjustableClock;
@@ -25,6 +25,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 
+/** Tests the metrics and the threads of the delivery beans in an application context. */
 class DeliveryConfigurationTest {
 
     private final AdjustableClock clock = new AdjustableClock();
@@ -35,12 +36,12 @@ class DeliveryConfigurationTest {
                     CircuitBreakerAutoConfiguration.class,
                     CircuitBreakerMetricsAutoConfiguration.class,
                     SslAutoConfiguration.class))
-            .withUserConfiguration(DeliveryConfiguration.class, Others.class)
+            .withUserConfiguration(DeliveryConfiguration.class, Collaborators.class)
             .withBean(SteadyClock.class, clock::steadyClock)
             .withPropertyValues("assent.delivery.lane-idle=1h");
 
     @EnableConfigurationProperties(DeliveryProperties.class)
-    static class Others {
+    static class Collaborators {
         @Bean
         MeterRegistry meters() {
             return new SimpleMeterRegistry();
@@ -63,13 +64,13 @@ class DeliveryConfigurationTest {
     }
 
     @Test
-    void breakersAndBulkheadsOfEndpointsAppearInMicrometerAndGo() {
+    void publishesCircuitBreakerAndBulkheadMetricsUntilTheEndpointIsIdle() {
         node.run(context -> {
             try (FakeParticipant participant = new FakeParticipant()) {
-                Recorder listener = new Recorder();
+                RecordingListener listener = new RecordingListener();
                 Delivery delivery = context.getBean(Delivery.class);
                 delivery.offer(
-                        participant.endpoint(), List.of(Mail.to(participant.endpoint(), Mail.commit(1))), listener);
+                        participant.endpoint(), List.of(TestMessages.to(participant.endpoint(), TestMessages.commit(1))), listener);
                 await().until(() -> listener.replies.size() == 1);
 
                 MeterRegistry meters = context.getBean(MeterRegistry.class);
@@ -91,7 +92,7 @@ class DeliveryConfigurationTest {
     }
 
     @Test
-    void itsThreadsAreNotTakenForThoseOfTheApplication() {
+    void exposesNoExecutorBeans() {
         node.run(context -> {
             context.getBean(Delivery.class);
             assertThat(context.getBeansOfType(Executor.class)).isEmpty();
@@ -99,7 +100,7 @@ class DeliveryConfigurationTest {
     }
 
     @Test
-    void itsThreadsEndWithIt() {
+    void stopsTheDeliveryThreadsWhenTheContextCloses() {
         // The nodes of other tests in this JVM have threads with the same names.
         Set<Thread> existing = Thread.getAllStackTraces().keySet();
         node.run(context -> context.getBean(Delivery.class));

@@ -12,6 +12,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.util.unit.DataSize;
 
+/** Tests the defaults and the validation of the {@code assent.delivery} properties. */
 class DeliveryPropertiesTest {
 
     private final ApplicationContextRunner node = new ApplicationContextRunner().withUserConfiguration(Settings.class);
@@ -20,7 +21,7 @@ class DeliveryPropertiesTest {
     static class Settings {}
 
     @Test
-    void theDefaultsAreThoseOfTheSpecification() {
+    void unsetPropertiesHaveTheDocumentedDefaults() {
         node.run(context -> {
             DeliveryProperties settings = context.getBean(DeliveryProperties.class);
             assertThat(settings.laneCapacity()).isEqualTo(1_024);
@@ -57,17 +58,17 @@ class DeliveryPropertiesTest {
         "fallback-after, 0",
         "threads, -1"
     })
-    void aValueOutOfItsRangeIsRefusedByName(String name, String value) {
+    void anOutOfRangeValueFailsStartupAndNamesTheProperty(String name, String value) {
         node.withPropertyValues("assent.delivery." + name + "=" + value).run(context -> {
             assertThat(context).hasFailed();
             String camelCase = Pattern.compile("-(.)")
                     .matcher(name)
                     .replaceAll(match -> match.group(1).toUpperCase(Locale.ROOT));
-            StringBuilder said = new StringBuilder();
+            StringBuilder messages = new StringBuilder();
             for (Throwable t = context.getStartupFailure(); t != null; t = t.getCause()) {
-                said.append(t.getMessage()).append('\n');
+                messages.append(t.getMessage()).append('\n');
             }
-            assertThat(said).containsAnyOf(camelCase, name);
+            assertThat(messages).containsAnyOf(camelCase, name);
         });
     }
 }

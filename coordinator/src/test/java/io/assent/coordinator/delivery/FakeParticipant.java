@@ -33,17 +33,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A participant that speaks the protocol over real HTTP on loopback, and misbehaves when told to. */
+/** A participant on a loopback HTTP server. It follows the protocol unless a test configures a fault. */
 final class FakeParticipant implements AutoCloseable {
 
     private static final String PATH = "/assent/v1/branches";
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
     private final WireMockServer server;
-    private final List<MessageBatch> worked = new CopyOnWriteArrayList<>();
-    private final AtomicInteger underWay = new AtomicInteger();
-    private final AtomicInteger mostUnderWay = new AtomicInteger();
-    private volatile Function<Message, Optional<Reply>> behaviour = FakeParticipant::obedient;
+    private final List<MessageBatch> batches = new CopyOnWriteArrayList<>();
+    private final AtomicInteger concurrentRequests = new AtomicInteger();
+    private final AtomicInteger maxConcurrentRequests = new AtomicInteger();
+    private volatile Function<Message, Optional<Reply>> behaviour = FakeParticipant::healthyReply;
     private volatile boolean backwards;
     private volatile CountDownLatch open = new CountDownLatch(0);
 
@@ -51,21 +51,21 @@ final class FakeParticipant implements AutoCloseable {
         this(0);
     }
 
-    /** A participant on this port; 0 is any free one. */
+    /** Starts a participant on the given port, or on a free port if it is 0. */
     FakeParticipant(int port) {
         this(options().port(port));
     }
 
-    /** A participant with these options; one with an https port is called there. */
+    /** Starts a participant with the given options. Its endpoint uses HTTPS if they enable it. */
     FakeParticipant(WireMockConfiguration options) {
         server = new WireMockServer(
-                options.bindAddress("127.0.0.1").containerThreads(40).extensions(new Working()));
+                options.bindAddress("127.0.0.1").containerThreads(40).extensions(new ReplyTransformer()));
         server.start();
-        server.stubFor(post(PATH).atPriority(9).willReturn(aResponse().withTransformers("working")));
+        server.stubFor(post(PATH).atPriority(9).willReturn(aResponse().withTransformers("replies")));
     }
 
-    /** Works on messages as the protocol demands. */
-    static Optional<Reply> obedient(Message message) {
+    /** Returns the reply of a healthy participant. */
+    static Optional<Reply> healthyReply(Message message) {
         return Optional.of(
                 switch (message) {
                     case Message.Prepare m -> new Reply.Voted(m.transaction(), m.branch(), Vote.YES, null);
@@ -87,23 +87,23 @@ final class FakeParticipant implements AutoCloseable {
         return server;
     }
 
-    /** Answers each message so from now on; nothing means that it gets no reply. */
-    void answers(Function<Message, Optional<Reply>> newBehaviour) {
+    /** Sets the function that replies to each message. An empty result omits the reply. */
+    void replyWith(Function<Message, Optional<Reply>> newBehaviour) {
         behaviour = newBehaviour;
     }
 
     /** Puts replies in the opposite order of the messages from now on. */
-    void answersBackwards() {
+    void replyInReverseOrder() {
         backwards = true;
     }
 
-    /** Answers every request so from now on. */
-    void always(ResponseDefinitionBuilder response) {
+    /** Returns the given response to all further requests. */
+    void respondAlways(ResponseDefinitionBuilder response) {
         server.stubFor(post(PATH).atPriority(1).willReturn(response));
     }
 
-    /** Answers the next request so, and works on the later ones. */
-    void once(ResponseDefinitionBuilder response) {
+    /** Returns the given response to the next request only. */
+    void respondOnce(ResponseDefinitionBuilder response) {
         server.stubFor(post(PATH)
                 .atPriority(1)
                 .inScenario("once")
@@ -112,56 +112,56 @@ final class FakeParticipant implements AutoCloseable {
                 .willSetStateTo("over"));
     }
 
-    /** Takes back what {@link #always} said. */
-    void recovers() {
+    /** Processes requests normally again after {@link #respondAlways}. */
+    void recover() {
         // The newest stub wins. Removing the old stubs first would let a concurrent request receive a 404.
-        always(aResponse().withTransformers("working"));
+        respondAlways(aResponse().withTransformers("replies"));
     }
 
-    /** Lets requests wait, from now until {@link #letGo}. */
-    void hold() {
+    /** Blocks all responses until {@link #releaseResponses} is called. */
+    void holdResponses() {
         open = new CountDownLatch(1);
     }
 
-    void letGo() {
+    void releaseResponses() {
         open.countDown();
     }
 
-    /** The requests that were worked on, or wait to be. */
-    List<MessageBatch> worked() {
-        return worked;
+    /** Returns the batches that were processed or are being held, excluding those with a stubbed response. */
+    List<MessageBatch> batches() {
+        return batches;
     }
 
-    /** The sizes of these requests. */
-    List<Integer> sizes() {
-        return worked.stream().map(batch -> batch.messages().size()).toList();
+    /** Returns the number of messages in each of the {@link #batches()}. */
+    List<Integer> batchSizes() {
+        return batches.stream().map(batch -> batch.messages().size()).toList();
     }
 
-    /** All messages of these requests. */
+    /** Returns the messages of all {@link #batches()}. */
     List<MessageForm> messages() {
-        return worked.stream().flatMap(batch -> batch.messages().stream()).toList();
+        return batches.stream().flatMap(batch -> batch.messages().stream()).toList();
     }
 
-    /** Every request that arrived, whatever became of it. */
-    List<LoggedRequest> arrived() {
+    /** Returns all HTTP requests, including those with a stubbed response. */
+    List<LoggedRequest> requests() {
         return server.findAll(postRequestedFor(anyUrl()));
     }
 
-    /** How many requests were in work at once, at most. */
-    int mostUnderWay() {
-        return mostUnderWay.get();
+    /** Returns the highest number of requests that were processed concurrently. */
+    int maxConcurrentRequests() {
+        return maxConcurrentRequests.get();
     }
 
     @Override
     public void close() {
-        letGo();
+        releaseResponses();
         server.stop();
     }
 
-    private final class Working implements ResponseDefinitionTransformerV2 {
+    private final class ReplyTransformer implements ResponseDefinitionTransformerV2 {
         @Override
         public String getName() {
-            return "working";
+            return "replies";
         }
 
         @Override
@@ -172,11 +172,11 @@ final class FakeParticipant implements AutoCloseable {
         @Override
         public ResponseDefinition transform(ServeEvent event) {
             MessageBatch batch = JSON.readValue(event.getRequest().getBody(), MessageBatch.class);
-            mostUnderWay.accumulateAndGet(underWay.incrementAndGet(), Math::max);
+            maxConcurrentRequests.accumulateAndGet(concurrentRequests.incrementAndGet(), Math::max);
             try {
-                worked.add(batch);
+                batches.add(batch);
                 if (!open.await(60, TimeUnit.SECONDS)) {
-                    throw new IllegalStateException("Nobody let the request go");
+                    throw new IllegalStateException("The test did not release the response");
                 }
                 List<ReplyForm> replies = new ArrayList<>(batch.messages().stream()
                         .flatMap(form -> form.toMessage(0).stream())
@@ -194,7 +194,7 @@ final class FakeParticipant implements AutoCloseable {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException(e);
             } finally {
-                underWay.decrementAndGet();
+                concurrentRequests.decrementAndGet();
             }
         }
     }

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the backoff, the concurrency limit and the batch limit for one URL. Times are in milliseconds. */
 class RouteTest {
 
     private static final String URL = "http://127.0.0.1:1/";
@@ -22,15 +23,15 @@ class RouteTest {
     private final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
     private final CircuitBreakers circuits = new CircuitBreakers(BulkheadRegistry.ofDefaults(), breakers, 4);
 
-    /** Nothing is taken off the delays. */
-    private final RandomGenerator still = new Random() {
+    /** Disables the jitter of retry delays. */
+    private final RandomGenerator noJitter = new Random() {
         @Override
         public long nextLong(long bound) {
             return 0;
         }
     };
 
-    private final Route route = new Route(URL, circuits.acquire(URL), Station.settings(), still);
+    private final Route route = new Route(URL, circuits.acquire(URL), DeliveryFixture.settings(), noJitter);
 
     private void fail(Result result, int messages, long now) {
         assertThat(route.tryAcquire(now, false)).isTrue();
@@ -45,7 +46,7 @@ class RouteTest {
     }
 
     @Test
-    void failuresHoldTheRouteBackTwiceAsLongEachTimeUpToHalfAMinute() {
+    void theRetryDelayDoublesUpTo30SecondsAndResetsOnSuccess() {
         long now = 1_000;
         for (long delay : List.of(100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000)) {
             fail(Result.LOST, 1, now);
@@ -55,13 +56,13 @@ class RouteTest {
         }
         succeed(now);
         fail(Result.LOST, 1, now);
-        assertThat(route.availableAt(false)).as("a success forgets").isEqualTo(now + 100);
+        assertThat(route.availableAt(false)).as("a success resets the delay").isEqualTo(now + 100);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void delaysAreSpreadOverTheirLastQuarter(long seed) {
-        Route spread = new Route(URL, circuits.acquire(URL), Station.settings(), new Random(seed));
+    void jitterShortensTheRetryDelayByAtMostAQuarter(long seed) {
+        Route spread = new Route(URL, circuits.acquire(URL), DeliveryFixture.settings(), new Random(seed));
         long now = 0;
         for (int i = 1; i <= 20; i++) {
             assertThat(spread.tryAcquire(now, false)).isTrue();
@@ -74,7 +75,7 @@ class RouteTest {
     }
 
     @Test
-    void aPrepareWaitsASecondAtMost() {
+    void aQueuedPrepareCapsTheRetryDelayAtOneSecond() {
         long now = 0;
         for (int i = 0; i < 10; i++) {
             fail(Result.REFUSED, 1, now);
@@ -87,7 +88,7 @@ class RouteTest {
     }
 
     @Test
-    void aFailingRouteIsOpenForOneRequestAtATime() {
+    void allowsOneRequestAtATimeAfterAFailureUntilARequestSucceeds() {
         fail(Result.TIMEOUT, 1, 0);
         assertThat(route.tryAcquire(100, false)).isTrue();
         assertThat(route.tryAcquire(100, false)).isFalse();
@@ -99,7 +100,7 @@ class RouteTest {
     }
 
     @Test
-    void requestsThatFailTogetherCountOnce() {
+    void concurrentFailuresCountAsOneFailure() {
         for (int i = 0; i < 4; i++) {
             assertThat(route.tryAcquire(0, false)).isTrue();
         }
@@ -111,7 +112,7 @@ class RouteTest {
     }
 
     @Test
-    void threeRefusedConnectionsInARowAreARefusal() {
+    void needsTheFallbackAfterThreeConsecutiveRefusedConnections() {
         fail(Result.REFUSED, 1, 0);
         fail(Result.REFUSED, 1, 1_000);
         fail(Result.BUSY, 1, 2_000);
@@ -128,7 +129,7 @@ class RouteTest {
     @EnumSource(
             value = Result.class,
             names = {"TIMEOUT", "LOST", "TOO_LARGE", "REJECTED", "MALFORMED"})
-    void whatTheBatchMayHaveCausedHalvesIt(Result result) {
+    void halvesTheBatchLimitAfterAFailureThatTheBatchMayHaveCaused(Result result) {
         assertThat(route.batchLimit()).isEqualTo(256);
         fail(result, 200, 0);
         assertThat(route.batchLimit()).isEqualTo(100);
@@ -140,13 +141,13 @@ class RouteTest {
     @EnumSource(
             value = Result.class,
             names = {"REFUSED", "BUSY", "FORBIDDEN"})
-    void whatItCannotHaveCausedDoesNot(Result result) {
+    void keepsTheBatchLimitAfterAFailureUnrelatedToTheBatch(Result result) {
         fail(result, 200, 0);
         assertThat(route.batchLimit()).isEqualTo(256);
     }
 
     @Test
-    void aBatchThatIsTooLargeIsNoFailureAndASingleMessageIs() {
+    void backsOffAfterAnOversizedMessageButNotAfterAnOversizedBatch() {
         fail(Result.TOO_LARGE, 2, 0);
         assertThat(route.availableAt(false)).isLessThanOrEqualTo(0);
         fail(Result.TOO_LARGE, 1, 1);
@@ -154,7 +155,7 @@ class RouteTest {
     }
 
     @Test
-    void theBreakerShutsTheRouteForASecond() {
+    void anOpenCircuitBreakerBlocksRequestsForOneSecond() {
         CircuitBreaker breaker = breakers.circuitBreaker(URL);
         breaker.transitionToOpenStateFor(Duration.ofHours(1)); // The breaker uses the real clock.
         assertThat(route.tryAcquire(0, true)).isFalse();
@@ -165,8 +166,8 @@ class RouteTest {
     }
 
     @Test
-    void aPermitThatAnotherLaneHoldsIsAskedForAgainSoon() {
-        Route other = new Route(URL, circuits.acquire(URL), Station.settings(), still);
+    void retriesAfter20MillisWhenAnotherRouteHoldsAllPermits() {
+        Route other = new Route(URL, circuits.acquire(URL), DeliveryFixture.settings(), noJitter);
         for (int i = 0; i < 4; i++) {
             assertThat(other.tryAcquire(0, false)).isTrue();
         }
@@ -177,7 +178,7 @@ class RouteTest {
     }
 
     @Test
-    void anOpeningThatIsNotUsedCostsNothing() {
+    void releasingAnUnusedPermitMakesItAvailableAgain() {
         for (int i = 0; i < 10; i++) {
             assertThat(route.tryAcquire(0, false)).isTrue();
             route.release();
@@ -186,7 +187,7 @@ class RouteTest {
     }
 
     @Test
-    void horizonsAreDueUntilTheyArrivedAndAgainAfterHalfAMinute() {
+    void retentionHorizonsAreDueUntilDeliveredAndAgainAfter30Seconds() {
         assertThat(route.areHorizonsDue(0)).isTrue();
         assertThat(route.tryAcquire(0, false)).isTrue();
         route.recordResult(DeliveryResult.failed(Result.LOST, ""), 1, true, 0, 1);

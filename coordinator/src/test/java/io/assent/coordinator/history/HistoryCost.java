@@ -26,8 +26,8 @@ import org.springframework.util.FileSystemUtils;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Measures what it costs to keep finished transactions: {@code HistoryCost <transactions a second> <seconds>}. Processor
- * time is that of the whole process, so what it takes to make the transactions is what NONE costs.
+ * Measures the cost of recording finished transactions: {@code HistoryCost <transactions a second> <seconds>}. The
+ * processor time covers the whole process, so the run with NONE is the baseline.
  */
 final class HistoryCost {
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.unit.DataSize;
 
-/** Finished transactions stay readable, and nothing that is wrong with their file reaches who ends transactions. */
+/** Tests that finished transactions stay readable, and that storage failures never reach the caller. */
 class HistoryTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -86,7 +86,7 @@ class HistoryTest {
         return TransactionId.issue(new TransactionId.Birth(0, 1, 1, number), Protocol.TWO_PHASE, 1, KEY);
     }
 
-    /** One that ended as it should, or because of this. */
+    /** Returns an aborted transaction if a reason is given, and a committed transaction otherwise. */
     private static Transaction ended(long number, @Nullable AbortReason reason, HeuristicOutcome... heuristics) {
         boolean committed = reason == null;
         return new Transaction(
@@ -120,7 +120,7 @@ class HistoryTest {
     }
 
     @Test
-    void whatHasEndedIsTheSameAfterARestart() throws InterruptedException {
+    void finishedTransactionsSurviveARestart() throws InterruptedException {
         History before = open(Selection.ALL, directory);
         Transaction aborted = ended(2, AbortReason.ofBranch(AbortReason.Code.VOTE_NO, "bank-a", "no funds"));
         before.add(ended(1, null), () -> TIMELINE);
@@ -136,7 +136,7 @@ class HistoryTest {
     }
 
     @Test
-    void isReadableWhileItsNodeRuns() {
+    void anAddedTransactionBecomesReadableWithoutAShutdown() {
         History history = open(Selection.ALL, directory);
 
         history.add(ended(1, null), () -> TIMELINE);
@@ -145,7 +145,7 @@ class HistoryTest {
     }
 
     @Test
-    void whatAnOperatorResolvesLaterIsToldOfTheSameTransaction() throws InterruptedException {
+    void returnsTheLatestEntryAfterAHeuristicOutcomeIsResolved() throws InterruptedException {
         HeuristicOutcome open = new HeuristicOutcome("bank-a", HeuristicKind.ROLLBACK, false);
         HeuristicOutcome resolved = new HeuristicOutcome("bank-a", HeuristicKind.ROLLBACK, true);
         History history = open(Selection.NOTABLE, directory);
@@ -166,16 +166,16 @@ class HistoryTest {
     }
 
     @Test
-    void whatALaterLeaderMayHaveSeenResolvedIsNotCalledComplete() {
+    void reportsTheTimelineOfAnUnresolvedHeuristicOutcomeAsIncomplete() {
         HeuristicOutcome open = new HeuristicOutcome("bank-a", HeuristicKind.ROLLBACK, false);
 
-        Timeline told = new FinishedTransaction(ended(1, null, open), TIMELINE).reportedTimeline();
+        Timeline reported = new FinishedTransaction(ended(1, null, open), TIMELINE).reportedTimeline();
 
-        assertThat(told).isEqualTo(new Timeline(TIMELINE.events(), false));
+        assertThat(reported).isEqualTo(new Timeline(TIMELINE.events(), false));
     }
 
     @Test
-    void keepsOnlyWhatIsNotableWhenToldSo() throws InterruptedException {
+    void notableModeKeepsTimeoutsButSkipsCommitsAndRequestedAborts() throws InterruptedException {
         History history = open(Selection.NOTABLE, directory);
         history.add(ended(1, null), () -> TIMELINE);
         history.add(ended(2, AbortReason.of(AbortReason.Code.INITIATOR)), () -> TIMELINE);
@@ -210,7 +210,7 @@ class HistoryTest {
     }
 
     @Test
-    void hasNoFileWhenNothingIsKept() throws InterruptedException {
+    void createsNoFileWhenRecordingIsDisabled() throws InterruptedException {
         History history = open(Selection.NONE, directory);
         history.add(ended(3, AbortReason.of(AbortReason.Code.TIMEOUT)), () -> TIMELINE);
         history.destroy();
@@ -219,7 +219,7 @@ class HistoryTest {
     }
 
     @Test
-    void aFileThatCannotBeReadIsPutAside() throws IOException, InterruptedException {
+    void renamesACorruptFileAndStartsANewFile() throws IOException, InterruptedException {
         Files.writeString(directory.resolve("history.mv.db"), "no database".repeat(1_000));
         History history = open(Selection.ALL, directory);
 
@@ -232,8 +232,8 @@ class HistoryTest {
     }
 
     @Test
-    void aFileThatAnotherProcessHasOpenIsLeftToIt() throws IOException, InterruptedException {
-        Path said = directory.resolve("said");
+    void dropsEntriesAndKeepsTheFileWhenAnotherProcessHasLockedIt() throws IOException, InterruptedException {
+        Path output = directory.resolve("said");
         Process other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -246,10 +246,10 @@ class HistoryTest {
                         "-password",
                         "")
                 .redirectErrorStream(true)
-                .redirectOutput(said.toFile())
+                .redirectOutput(output.toFile())
                 .start();
         try {
-            await().until(() -> Files.readString(said).contains("sql>"));
+            await().until(() -> Files.readString(output).contains("sql>"));
             History history = open(Selection.ALL, directory);
 
             history.add(ended(1, null), () -> TIMELINE);
@@ -262,7 +262,7 @@ class HistoryTest {
     }
 
     @Test
-    void itsFileMayBeDeletedAtAnyTime() throws IOException {
+    void recreatesTheFileIfItIsDeletedWhileInUse() throws IOException {
         History history = open(Selection.ALL, directory);
         history.add(ended(1, null), () -> TIMELINE);
         await().until(() -> history.find(id(1)).isPresent());
@@ -276,7 +276,7 @@ class HistoryTest {
     }
 
     @Test
-    void whatCannotBeWrittenIsCounted() throws IOException, InterruptedException {
+    void countsATransactionAsDroppedWhenTheWriteFails() throws IOException, InterruptedException {
         Path file = Files.writeString(directory.resolve("file"), "no directory");
         History history = open(Selection.ALL, file);
 
@@ -288,7 +288,7 @@ class HistoryTest {
     }
 
     @Test
-    void leavesTheSpaceThatTheLogNeeds() throws InterruptedException {
+    void writesNothingWhenFreeDiskSpaceIsBelowTheMinimum() throws InterruptedException {
         History history = open(Selection.ALL, directory, DataSize.ofTerabytes(1_000_000));
 
         history.add(ended(1, null), () -> TIMELINE);
@@ -299,7 +299,7 @@ class HistoryTest {
     }
 
     @Test
-    void dropsCommitsFirstWhenItCannotKeepUp() {
+    void dropsCommitsBeforeAbortsWhenTheWriterFallsBehind() {
         History history = open(Selection.ALL, directory);
         CountDownLatch busy = new CountDownLatch(1);
         CountDownLatch free = new CountDownLatch(1);
@@ -321,7 +321,7 @@ class HistoryTest {
     }
 
     @Test
-    void deletesWhatIsTooOldOrTooMuch() {
+    void prunesTheOldestEntriesBeyondTheAgeOrSizeLimit() {
         try (HistoryStore store = new HistoryStore(directory, 0)) {
             for (int batch = 0; batch < 60; batch++) {
                 int first = batch * 100;
@@ -336,7 +336,7 @@ class HistoryTest {
             assertThat(store.find(id(1_999))).isEmpty();
             assertThat(store.find(id(2_000))).isPresent();
         }
-        try (HistoryStore store = new HistoryStore(directory, 0)) { // Only what is in the file already counts.
+        try (HistoryStore store = new HistoryStore(directory, 0)) { // Reopening flushes the file, whose size counts.
             store.prune(0, 100_000);
             assertThat(store.find(id(2_000))).isEmpty();
             assertThat(store.find(id(5_999))).isPresent();

@@ -14,13 +14,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** How records become batches. */
+/** Tests how log records are batched before they are appended. Times are in milliseconds. */
 class AppendPipelineTest {
 
-    private static final int MOST_IN_FLIGHT = 8;
-    private static final int MOST_RECORDS = 128;
+    private static final int MAX_IN_FLIGHT = 8;
+    private static final int MAX_RECORDS = 128;
 
-    private final Stage.ScriptedLog log = new Stage.ScriptedLog();
+    private final LeaderFixture.ScriptedLog log = new LeaderFixture.ScriptedLog();
     private final AppendPipeline pipeline = new AppendPipeline(log, log.term);
 
     private static TransactionId id(long sequence) {
@@ -48,7 +48,7 @@ class AppendPipelineTest {
     }
 
     @Test
-    void aRecordGoesOutAtOnceAndOthersCollectWhileABatchIsUnderWay() {
+    void appendsImmediatelyWhenIdleAndBatchesWhileAnAppendIsInFlight() {
         pipeline.add(aborted(1));
         pipeline.flush(0);
         assertThat(log.pending).hasSize(1);
@@ -62,7 +62,7 @@ class AppendPipelineTest {
         pipeline.flush(2);
 
         assertThat(log.pending.getLast().records())
-                .as("a slow log makes nobody wait")
+                .as("a slow append does not block the next batch")
                 .hasSize(2);
         pipeline.add(aborted(4));
         pipeline.finish(log.pending.remove().id());
@@ -72,21 +72,21 @@ class AppendPipelineTest {
     }
 
     @Test
-    void aFullBatchWaitsForNothingButRoom() {
-        for (int i = 0; i < MOST_RECORDS * (MOST_IN_FLIGHT + 1); i++) {
+    void appendsFullBatchesImmediatelyUpToTheInFlightLimit() {
+        for (int i = 0; i < MAX_RECORDS * (MAX_IN_FLIGHT + 1); i++) {
             pipeline.add(aborted(i));
         }
         pipeline.flush(0);
 
         assertThat(log.pending)
-                .hasSize(MOST_IN_FLIGHT)
-                .allSatisfy(batch -> assertThat(batch.records()).hasSize(MOST_RECORDS));
-        assertThat(pipeline.pendingCount()).isEqualTo(MOST_RECORDS);
+                .hasSize(MAX_IN_FLIGHT)
+                .allSatisfy(batch -> assertThat(batch.records()).hasSize(MAX_RECORDS));
+        assertThat(pipeline.pendingCount()).isEqualTo(MAX_RECORDS);
         assertThat(pipeline.millisUntilFlush(0)).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void aRecordThatNobodyWaitsForGoesAlongWithTheNextOrAfterAMoment() {
+    void delaysANonUrgentRecordUntilAnUrgentRecordArrivesOr20MillisPass() {
         pipeline.add(acknowledged(1));
         pipeline.flush(100);
         assertThat(log.pending).isEmpty();
@@ -105,7 +105,7 @@ class AppendPipelineTest {
     }
 
     @Test
-    void somebodyMayComeToWaitForARecord() {
+    void appendsANonUrgentRecordImmediatelyOnceItIsAwaited() {
         pipeline.add(acknowledged(1));
         pipeline.markAwaited();
         pipeline.flush(0);
@@ -113,7 +113,7 @@ class AppendPipelineTest {
     }
 
     @Test
-    void noBatchIsLargerThanAnEntry() {
+    void aBatchNeverExceedsTheMaximumLogEntrySize() {
         for (int i = 0; i < 40; i++) {
             pipeline.add(large(i));
         }
@@ -123,13 +123,13 @@ class AppendPipelineTest {
         }
 
         assertThat(log.pending)
-                .hasSize(MOST_IN_FLIGHT)
+                .hasSize(MAX_IN_FLIGHT)
                 .allSatisfy(batch -> assertThat(LogRecordCodec.encode(batch.records()))
                         .hasSizeLessThan(Log.MAX_ENTRY_BYTES - 1_024));
     }
 
     @Test
-    void noRecordIsLargerThanItIsTakenFor() {
+    void anEncodedRecordNeverExceedsItsEstimatedSize() {
         Member member = new Member(
                 "p".repeat(64), "u", "f", List.of(Protocol.values()), true, "t", Integer.MAX_VALUE, Vote.READ_ONLY);
         List<LogRecord> records = List.of(
@@ -149,7 +149,7 @@ class AppendPipelineTest {
     }
 
     @Test
-    void whatIsHandedOverAgainComesFirstAndInItsOrder() {
+    void appendsRetriedRecordsFirstAndInTheirOriginalOrder() {
         pipeline.add(aborted(1));
         pipeline.add(aborted(2));
         pipeline.flush(0);

@@ -18,16 +18,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The thread of a group. */
+/** Tests the shutdown and the failure of a group's event loop. */
 class GroupRuntimeTest {
 
     @Test
     void aLeaderWhoseDiskIsLowStillDrainsAndTransfersBeforeItStops() throws Exception {
         // The long drain timeout ensures that only the loss of leadership completes the drain.
-        Stage stage = Stage.founded(
+        LeaderFixture fixture = LeaderFixture.founded(
                 new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofHours(1), Duration.ofMinutes(5)));
-        TransactionId unknown = stage.begin();
-        Log log = spy(stage.log);
+        TransactionId unknown = fixture.begin();
+        Log log = spy(fixture.log);
         doNothing().when(log).listen(any());
         doReturn(new Log.Status(log.leadership(), true, false, List.of()))
                 .when(log)
@@ -35,7 +35,7 @@ class GroupRuntimeTest {
         CompletableFuture<Void> transfer = new CompletableFuture<>();
         doReturn(transfer).when(log).handOver(any());
         try (GroupRuntime runtime = new GroupRuntime(
-                0, log, stage.delivery, access -> new PaxosCommit(access, stage.acceptors), stage.settings)) {
+                0, log, fixture.delivery, access -> new PaxosCommit(access, fixture.acceptors), fixture.settings)) {
             runtime.start((reason, cause) -> {});
             runtime.gained(1);
             runtime.commit(unknown, List.of(), Group.Await.DECISION).get(1, TimeUnit.MINUTES); // Awaits the leader.
@@ -50,13 +50,13 @@ class GroupRuntimeTest {
     }
 
     @Test
-    void aLoopThatDiesEndsItsNode() throws Exception {
-        Stage stage = Stage.founded();
+    void reportsAFatalFailureWhenTheEventLoopDies() throws Exception {
+        LeaderFixture fixture = LeaderFixture.founded();
         Log log = mock(Log.class);
         when(log.state()).thenThrow(new OutOfMemoryError("no heap"));
         CompletableFuture<String> ended = new CompletableFuture<>();
         try (GroupRuntime runtime = new GroupRuntime(
-                3, log, stage.delivery, access -> new PaxosCommit(access, stage.acceptors), stage.settings)) {
+                3, log, fixture.delivery, access -> new PaxosCommit(access, fixture.acceptors), fixture.settings)) {
             runtime.start((reason, cause) -> ended.complete(reason + " " + cause.getMessage()));
             runtime.gained(2);
 

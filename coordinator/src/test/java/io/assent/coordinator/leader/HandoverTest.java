@@ -1,10 +1,10 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.assertLeaderChanged;
-import static io.assent.coordinator.leader.Stage.assertOverloaded;
-import static io.assent.coordinator.leader.Stage.member;
-import static io.assent.coordinator.leader.Stage.prepared;
-import static io.assent.coordinator.leader.Stage.shown;
+import static io.assent.coordinator.leader.LeaderFixture.assertLeaderChanged;
+import static io.assent.coordinator.leader.LeaderFixture.assertOverloaded;
+import static io.assent.coordinator.leader.LeaderFixture.member;
+import static io.assent.coordinator.leader.LeaderFixture.prepared;
+import static io.assent.coordinator.leader.LeaderFixture.transactionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Member;
@@ -29,60 +29,60 @@ class HandoverTest {
     private static final Duration GRACE = Duration.ofSeconds(1);
     private static final Duration MOMENT = Duration.ofMillis(50);
 
-    private Stage stage = createStage(IntentLog.PREPARE);
+    private LeaderFixture fixture = createFixture(IntentLog.PREPARE);
 
-    private static Stage createStage(IntentLog intent) {
+    private static LeaderFixture createFixture(IntentLog intent) {
         RuntimeLimits limits = new RuntimeLimits(1_000, 1_000, 100, 10, 100, 100, Duration.ofHours(1), DRAIN_TIMEOUT);
-        Stage stage = new Stage(limits, intent, Duration.ZERO);
-        stage.log.transfer = new CompletableFuture<>();
-        stage.turn();
-        stage.applyAll();
-        return stage;
+        LeaderFixture fixture = new LeaderFixture(limits, intent, Duration.ZERO);
+        fixture.log.transfer = new CompletableFuture<>();
+        fixture.runIteration();
+        fixture.applyAll();
+        return fixture;
     }
 
     private void transfer() {
-        stage.leader.handover().transferTo("n2"::equals);
-        stage.turn();
+        fixture.leader.handover().transferTo("n2"::equals);
+        fixture.runIteration();
     }
 
     /** Lets the time pass, and then lets the log apply everything that the leader has submitted. */
     private void settle(Duration time) {
-        stage.pass(time);
-        stage.pass(MOMENT);
-        stage.applyAll();
-        stage.pass(MOMENT);
+        fixture.advanceTime(time);
+        fixture.advanceTime(MOMENT);
+        fixture.applyAll();
+        fixture.advanceTime(MOMENT);
     }
 
     private void failTransfer() {
-        stage.log.transfer.complete(null);
-        stage.log.transfer = new CompletableFuture<>();
-        stage.turn();
+        fixture.log.transfer.complete(null);
+        fixture.log.transfer = new CompletableFuture<>();
+        fixture.runIteration();
     }
 
     private void elect(long term) {
-        stage.lead(term);
+        fixture.electNewLeader(term);
         settle(MOMENT);
     }
 
     private TransactionId begin(Protocol protocol) {
         CompletableFuture<LeaderAnswer> response =
-                stage.askToBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null));
+                fixture.requestBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null));
         settle(MOMENT);
-        return shown(response).id();
+        return transactionOf(response).id();
     }
 
     private Outcome commitWithoutBranches(TransactionId id) {
-        CompletableFuture<LeaderAnswer> response = stage.commit(id);
+        CompletableFuture<LeaderAnswer> response = fixture.commit(id);
         settle(MOMENT);
-        return shown(response).outcome();
+        return transactionOf(response).outcome();
     }
 
     @Test
     void anIdleLeaderTransfersImmediately() {
         transfer();
 
-        assertThat(stage.log.handOvers).isOne();
-        assertThat(stage.log.handedTo).accepts("n2").rejects("n3");
+        assertThat(fixture.log.transferCount).isOne();
+        assertThat(fixture.log.transferTargets).accepts("n2").rejects("n3");
     }
 
     @ParameterizedTest
@@ -91,12 +91,12 @@ class HandoverTest {
         TransactionId open = begin(protocol);
 
         transfer();
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
         settle(MOMENT);
 
-        assertThat(stage.log.handOvers).isZero();
+        assertThat(fixture.log.transferCount).isZero();
         assertThat(commitWithoutBranches(open)).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
         assertThat(held).isNotDone();
         elect(2);
         assertLeaderChanged(held);
@@ -108,35 +108,35 @@ class HandoverTest {
         TransactionId id = begin(protocol);
 
         transfer();
-        stage.pass(GRACE);
-        stage.pass(MOMENT);
-        assertThat(stage.log.handOvers).as("before the record is applied").isZero();
+        fixture.advanceTime(GRACE);
+        fixture.advanceTime(MOMENT);
+        assertThat(fixture.log.transferCount).as("before the record is applied").isZero();
         settle(MOMENT);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
 
-        assertLeaderChanged(stage.commit(id, member("bank-a")));
-        assertLeaderChanged(stage.enlist(id, Member.of("bank-a", Stage.ENDPOINT)));
-        assertThat(stage.sent()).isEmpty();
+        assertLeaderChanged(fixture.commit(id, member("bank-a")));
+        assertLeaderChanged(fixture.enlist(id, Member.of("bank-a", LeaderFixture.ENDPOINT)));
+        assertThat(fixture.takeSentMessages()).isEmpty();
         elect(2);
         assertThat(commitWithoutBranches(id)).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
     void aTransactionThatIsCollectingVotesIsPassedOnAtTheTimeoutEvenWithoutAnIntentLog() {
-        stage = createStage(IntentLog.OFF);
-        TransactionId id = stage.begin();
-        assertThat(stage.commit(id, member("bank-a"), member("bank-b"))).isNotDone();
+        fixture = createFixture(IntentLog.OFF);
+        TransactionId id = fixture.begin();
+        assertThat(fixture.commit(id, member("bank-a"), member("bank-b"))).isNotDone();
 
         transfer();
         settle(GRACE);
-        assertThat(stage.log.handOvers).isZero();
+        assertThat(fixture.log.transferCount).isZero();
         settle(DRAIN_TIMEOUT);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
 
         elect(2);
-        stage.sent().forEach(prepare -> stage.vote(prepare, Vote.YES));
-        stage.applyAll();
-        assertThat(stage.reader().outcome(id).status()).isEqualTo(OutcomeReader.Status.COMMITTED);
+        fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
+        fixture.applyAll();
+        assertThat(fixture.reader().outcome(id).status()).isEqualTo(OutcomeReader.Status.COMMITTED);
     }
 
     @Test
@@ -145,54 +145,54 @@ class HandoverTest {
 
         transfer();
         settle(DRAIN_TIMEOUT.minus(GRACE));
-        assertThat(stage.log.handOvers).isZero();
+        assertThat(fixture.log.transferCount).isZero();
 
         settle(GRACE);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
     }
 
     @Test
-    void aSlowTransactionPostponesTheTransferWithoutHoldingTheOthers() {
+    void aSlowTransactionPostponesTheTransferWithoutBlockingNewTransactions() {
         TransactionId slow = begin(Protocol.PAXOS_COMMIT);
         transfer();
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
 
         settle(Duration.ofMillis(400));
-        assertThat(commitWithoutBranches(shown(held).id())).isEqualTo(Outcome.COMMITTED);
+        assertThat(commitWithoutBranches(transactionOf(held).id())).isEqualTo(Outcome.COMMITTED);
         settle(GRACE);
-        assertThat(commitWithoutBranches(stage.begin())).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isZero();
+        assertThat(commitWithoutBranches(fixture.begin())).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.log.transferCount).isZero();
 
         assertThat(commitWithoutBranches(slow)).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
     }
 
     @Test
-    void aLoadOfSlowTransactionsIsHeldAfterTheTimeoutAndNoneIsAbandoned() {
+    void continuousSlowTransactionsBlockNewBeginsAfterTheDrainTimeoutAndStillCommit() {
         TransactionId first = begin(Protocol.PAXOS_COMMIT);
         transfer();
         settle(DRAIN_TIMEOUT.minus(GRACE));
         TransactionId second = begin(Protocol.PAXOS_COMMIT);
         settle(GRACE);
 
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
         settle(GRACE);
         assertThat(held).isNotDone();
         assertThat(commitWithoutBranches(first)).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isZero();
+        assertThat(fixture.log.transferCount).isZero();
 
         assertThat(commitWithoutBranches(second)).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
     }
 
     @Test
-    void aShutdownEndsAPostponement() {
+    void aShutdownBlocksNewTransactionsEvenWhileATransferIsPostponed() {
         begin(Protocol.PAXOS_COMMIT);
         transfer();
         settle(GRACE);
 
-        stage.leader.handover().stop();
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        fixture.leader.handover().stop();
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
         settle(GRACE);
 
         assertThat(held).isNotDone();
@@ -201,134 +201,134 @@ class HandoverTest {
     @Test
     @Tag("L9")
     void theNextLeaderNeverCommitsWithoutABranchThatWasEnlistedEarlier() {
-        TransactionId id = stage.begin();
-        shown(stage.enlist(id, Member.of("bank-a", Stage.ENDPOINT)));
+        TransactionId id = fixture.begin();
+        transactionOf(fixture.enlist(id, Member.of("bank-a", LeaderFixture.ENDPOINT)));
 
         transfer();
         settle(DRAIN_TIMEOUT.minus(GRACE));
-        assertThat(stage.log.handOvers).isZero();
+        assertThat(fixture.log.transferCount).isZero();
         settle(GRACE);
         elect(2);
 
-        CompletableFuture<LeaderAnswer> response = stage.commit(id, prepared("bank-b"));
+        CompletableFuture<LeaderAnswer> response = fixture.commit(id, prepared("bank-b"));
         settle(MOMENT);
-        assertThat(shown(response).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.ABORTED);
     }
 
     @Test
-    void aLogThatAppliesNothingDoesNotPreventTheTransfer() {
-        stage.begin();
+    void aStalledLogDoesNotPreventTheLeadershipTransfer() {
+        fixture.begin();
 
         transfer();
-        stage.pass(GRACE);
-        stage.pass(DRAIN_TIMEOUT);
+        fixture.advanceTime(GRACE);
+        fixture.advanceTime(DRAIN_TIMEOUT);
 
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
     }
 
     @Test
     void afterAFailedTransferTheLeaderServesTheHeldRequests() {
-        TransactionId passedOn = stage.begin();
+        TransactionId passedOn = fixture.begin();
         transfer();
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
-        stage.askToBegin().cancel(false);
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        fixture.requestBegin().cancel(false);
         settle(GRACE);
 
         failTransfer();
 
-        assertThat(stage.leader.table().ids())
-                .containsExactlyInAnyOrder(passedOn, shown(held).id());
+        assertThat(fixture.leader.table().ids())
+                .containsExactlyInAnyOrder(passedOn, transactionOf(held).id());
         assertThat(commitWithoutBranches(passedOn)).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
     @Tag("L6")
     void theAbortOfAPassedOnTransactionIsLoggedBeforeItIsReported() {
-        TransactionId id = stage.begin();
+        TransactionId id = fixture.begin();
         transfer();
         settle(GRACE);
 
-        CompletableFuture<LeaderAnswer> aborted = stage.abort(id);
+        CompletableFuture<LeaderAnswer> aborted = fixture.abort(id);
 
         assertThat(aborted).isNotDone();
         settle(MOMENT);
-        assertThat(shown(aborted).outcome()).isEqualTo(Outcome.ABORTED);
-        assertThat(stage.log.state.open(id)).isNull();
+        assertThat(transactionOf(aborted).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(fixture.log.state.open(id)).isNull();
     }
 
     @Test
-    void aTransferToAnUnresponsiveReplicaHoldsNothing() {
-        stage.log.replicas = List.of(
+    void ignoresATransferToAnUnresponsiveReplicaAndKeepsServing() {
+        fixture.log.replicas = List.of(
                 new Log.Replica("n1", "n1", Log.Role.LEADER, null, null),
                 new Log.Replica("n2", "n2", Log.Role.UNKNOWN, null, null));
 
         transfer();
 
-        shown(stage.askToBegin());
-        assertThat(stage.log.handOvers).isZero();
+        transactionOf(fixture.requestBegin());
+        assertThat(fixture.log.transferCount).isZero();
     }
 
     @Test
     void aLeaderWithoutAResponsiveFollowerStillRenewsItsTerm() {
-        stage.log.replicas = List.of(new Log.Replica("n1", "n1", Log.Role.LEADER, null, null));
+        fixture.log.replicas = List.of(new Log.Replica("n1", "n1", Log.Role.LEADER, null, null));
 
-        stage.leader.handover().renewTerm();
-        stage.turn();
+        fixture.leader.handover().renewTerm();
+        fixture.runIteration();
 
-        assertThat(stage.log.handedTo).accepts("n1");
+        assertThat(fixture.log.transferTargets).accepts("n1");
     }
 
     @Test
     void aStoppingLeaderWithoutASuccessorBeginsNothingAndKeepsItsTransactionsForTheRestart() {
-        TransactionId id = stage.begin();
-        stage.leader.handover().stop();
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        TransactionId id = fixture.begin();
+        fixture.leader.handover().stop();
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
         settle(GRACE);
-        assertThat(stage.log.handedTo).accepts("n2").rejects("n1");
+        assertThat(fixture.log.transferTargets).accepts("n2").rejects("n1");
 
         failTransfer();
 
-        assertThat(stage.leader.handover().isStopped()).isTrue();
+        assertThat(fixture.leader.handover().isStopped()).isTrue();
         assertLeaderChanged(held);
-        assertLeaderChanged(stage.askToBegin());
+        assertLeaderChanged(fixture.requestBegin());
         elect(2);
         assertThat(commitWithoutBranches(id)).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
     void theLeaderStartsANewTermWhenHalfOfTheSequenceIsUsed() {
-        Sequences.skipTo(stage.leader.table(), stage.log.state, (1L << 31) - 2);
-        assertThat(commitWithoutBranches(stage.begin())).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isZero();
+        Sequences.skipTo(fixture.leader.table(), fixture.log.state, (1L << 31) - 2);
+        assertThat(commitWithoutBranches(fixture.begin())).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.log.transferCount).isZero();
 
-        TransactionId last = stage.begin();
-        CompletableFuture<LeaderAnswer> held = stage.askToBegin();
+        TransactionId last = fixture.begin();
+        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
 
         assertThat(last.sequence()).isEqualTo(1L << 31);
         assertThat(commitWithoutBranches(last)).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isOne();
-        assertThat(stage.log.handedTo).accepts("n1", "n2");
+        assertThat(fixture.log.transferCount).isOne();
+        assertThat(fixture.log.transferTargets).accepts("n1", "n2");
         elect(2);
         assertLeaderChanged(held);
-        assertThat(stage.begin().sequence()).isZero();
+        assertThat(fixture.begin().sequence()).isZero();
     }
 
     @Test
     void atTheEndOfTheSequenceBeginsAreRejectedUntilANewTermStarts() {
-        Sequences.skipTo(stage.leader.table(), stage.log.state, (1L << 32) - 2);
-        stage.turn();
+        Sequences.skipTo(fixture.leader.table(), fixture.log.state, (1L << 32) - 2);
+        fixture.runIteration();
         failTransfer();
 
-        TransactionId last = stage.begin();
+        TransactionId last = fixture.begin();
 
         assertThat(last.sequence()).isEqualTo((1L << 32) - 1);
-        assertOverloaded(stage.askToBegin());
+        assertOverloaded(fixture.requestBegin());
         assertThat(commitWithoutBranches(last)).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.handOvers).isOne();
+        assertThat(fixture.log.transferCount).isOne();
         settle(Duration.ofMinutes(1));
-        assertThat(stage.log.handOvers).isEqualTo(2);
+        assertThat(fixture.log.transferCount).isEqualTo(2);
         elect(2);
-        shown(stage.askToBegin());
-        assertThat(stage.reader().outcome(last).status()).isEqualTo(OutcomeReader.Status.COMMITTED);
+        transactionOf(fixture.requestBegin());
+        assertThat(fixture.reader().outcome(last).status()).isEqualTo(OutcomeReader.Status.COMMITTED);
     }
 }

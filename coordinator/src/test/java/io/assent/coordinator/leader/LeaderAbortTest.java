@@ -1,8 +1,8 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.member;
-import static io.assent.coordinator.leader.Stage.prepared;
-import static io.assent.coordinator.leader.Stage.shown;
+import static io.assent.coordinator.leader.LeaderFixture.member;
+import static io.assent.coordinator.leader.LeaderFixture.prepared;
+import static io.assent.coordinator.leader.LeaderFixture.transactionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
@@ -18,129 +18,129 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whoever the initiator names hears of an abort, whether the coordinator ever heard of him or not. */
+/** Tests that every branch that the initiator lists receives ABORT, even if the branch never enlisted. */
 class LeaderAbortTest {
 
-    private final Stage stage = Stage.founded();
+    private final LeaderFixture fixture = LeaderFixture.founded();
 
-    private List<String> told() {
-        return stage.sent().stream()
+    private List<String> takeMessageSummaries() {
+        return fixture.takeSentMessages().stream()
                 .map(message -> message.getClass().getSimpleName() + " " + message.branch())
                 .toList();
     }
 
     private TransactionId begin(Protocol protocol) {
-        CompletableFuture<LeaderAnswer> answer =
-                stage.askToBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null));
-        stage.turn();
-        stage.applyAll();
-        return shown(answer).id();
+        CompletableFuture<LeaderAnswer> response =
+                fixture.requestBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null));
+        fixture.runIteration();
+        fixture.applyAll();
+        return transactionOf(response).id();
     }
 
     private void settle() {
         for (int i = 0; i < 10; i++) {
-            stage.applyAll();
-            stage.turn();
+            fixture.applyAll();
+            fixture.runIteration();
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void anAbortIsToldToWhoIsNamedAtOnce(Protocol protocol) {
+    void sendsAbortImmediatelyToEveryBranchInTheRequest(Protocol protocol) {
         TransactionId id = begin(protocol);
 
-        Transaction aborted = shown(stage.abort(id, member("a"), member("b")));
+        Transaction aborted = transactionOf(fixture.abort(id, member("a"), member("b")));
 
-        assertThat(told()).containsExactly("Abort a", "Abort b");
+        assertThat(takeMessageSummaries()).containsExactly("Abort a", "Abort b");
         assertThat(aborted.branches())
                 .extracting(Transaction.Branch::participant)
                 .containsExactly("a", "b");
     }
 
     @Test
-    void anAbortThatIsRepeatedIsToldToWhoIsNamedThen() {
-        TransactionId id = stage.begin();
-        var unused = stage.abort(id);
+    void aRepeatedAbortRequestSendsAbortToNewlyListedBranches() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.abort(id);
 
-        assertThat(shown(stage.abort(id, member("a"))).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(transactionOf(fixture.abort(id, member("a"))).outcome()).isEqualTo(Outcome.ABORTED);
 
-        assertThat(told()).containsExactly("Abort a");
+        assertThat(takeMessageSummaries()).containsExactly("Abort a");
     }
 
     @Test
-    void whoHasAcknowledgedIsNotToldAgain() {
-        TransactionId id = stage.begin();
-        var unused = stage.abort(id, member("a"), member("b"));
-        stage.sent().forEach(stage::acknowledge);
+    void doesNotResendAbortToABranchThatHasAcknowledged() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.abort(id, member("a"), member("b"));
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
 
-        var again = stage.abort(id, member("a"), member("c"));
+        var again = fixture.abort(id, member("a"), member("c"));
 
         assertThat(again).isDone();
-        assertThat(told()).containsExactly("Abort c");
+        assertThat(takeMessageSummaries()).containsExactly("Abort c");
     }
 
     @Test
-    void aParticipantThatWasSeenAtTwoEndpointsHearsOfItAtBoth() {
-        TransactionId id = stage.begin();
+    void sendsAbortToBothEndpointsOfAParticipantThatIsListedTwice() {
+        TransactionId id = fixture.begin();
         CommitMember elsewhere = CommitMember.of(Member.of("a", "http://127.0.0.1:1/elsewhere"));
 
-        assertThat(stage.abort(id, member("a"), elsewhere)).isDone();
+        assertThat(fixture.abort(id, member("a"), elsewhere)).isDone();
 
-        assertThat(told()).containsExactlyInAnyOrder("Abort a", "Abort a");
+        assertThat(takeMessageSummaries()).containsExactlyInAnyOrder("Abort a", "Abort a");
     }
 
     @ParameterizedTest
     @EnumSource
-    void whatItsLeaderTookAlongIsToldToWhoIsNamed(Protocol protocol) {
+    void aNewLeaderSendsAbortToTheListedBranchesOfALostTransaction(Protocol protocol) {
         TransactionId id = begin(protocol);
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        CompletableFuture<LeaderAnswer> aborted = stage.abort(id, member("a"));
+        CompletableFuture<LeaderAnswer> aborted = fixture.abort(id, member("a"));
         settle();
 
-        assertThat(shown(aborted).reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.COORDINATOR_LOST);
-        assertThat(told()).containsExactly("Abort a");
+        assertThat(transactionOf(aborted).reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.COORDINATOR_LOST);
+        assertThat(takeMessageSummaries()).containsExactly("Abort a");
     }
 
     @Test
-    void aCommitThatFindsItAbortedIsToldToWhoIsNamedToo() {
-        TransactionId id = stage.begin();
-        stage.pass(Duration.ofSeconds(30));
-        assertThat(shown(stage.commit(id, member("late"))).outcome()).isEqualTo(Outcome.ABORTED);
-        assertThat(told()).containsExactly("Abort late");
+    void aCommitRequestThatEndsInAnAbortSendsAbortToItsBranches() {
+        TransactionId id = fixture.begin();
+        fixture.advanceTime(Duration.ofSeconds(30));
+        assertThat(transactionOf(fixture.commit(id, member("late"))).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(takeMessageSummaries()).containsExactly("Abort late");
 
-        TransactionId other = stage.begin();
-        var unused = stage.enlist(other, Member.of("a", Stage.ENDPOINT));
-        assertThat(shown(stage.commit(other, member("b"))).reason())
+        TransactionId other = fixture.begin();
+        var unused = fixture.enlist(other, Member.of("a", LeaderFixture.ENDPOINT));
+        assertThat(transactionOf(fixture.commit(other, member("b"))).reason())
                 .extracting(AbortReason::code)
                 .isEqualTo(AbortReason.Code.BRANCH_MISMATCH);
-        assertThat(told()).containsExactlyInAnyOrder("Abort a", "Abort b");
+        assertThat(takeMessageSummaries()).containsExactlyInAnyOrder("Abort a", "Abort b");
     }
 
     @Test
-    void nothingIsToldWhileItMayCommit() {
-        TransactionId id = stage.begin();
-        CompletableFuture<LeaderAnswer> commit = stage.commit(id, prepared("a"));
+    void sendsNoAbortWhileACommitDecisionIsBeingLogged() {
+        TransactionId id = fixture.begin();
+        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, prepared("a"));
 
-        CompletableFuture<LeaderAnswer> abort = stage.abort(id, member("a"), member("b"));
-        assertThat(stage.sent()).isEmpty();
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> abort = fixture.abort(id, member("a"), member("b"));
+        assertThat(fixture.takeSentMessages()).isEmpty();
+        fixture.applyAll();
 
-        assertThat(shown(abort).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(transactionOf(abort).outcome()).isEqualTo(Outcome.COMMITTED);
         assertThat(commit).isNotDone();
-        assertThat(told()).containsExactly("Commit a");
+        assertThat(takeMessageSummaries()).containsExactly("Commit a");
     }
 
     @Test
-    void underPaxosCommitWhoIsNamedAfterPrepareHearsOfItWhenTheAbortIsChosen_Q8() {
+    void paxosCommitAlsoSendsAbortToABranchFirstListedAfterPrepare_Q8() {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
-        var unused = stage.commit(id, member("a"));
-        assertThat(told()).containsExactly("Prepare a");
+        var unused = fixture.commit(id, member("a"));
+        assertThat(takeMessageSummaries()).containsExactly("Prepare a");
 
-        CompletableFuture<LeaderAnswer> abort = stage.abort(id, member("a"), member("b"));
+        CompletableFuture<LeaderAnswer> abort = fixture.abort(id, member("a"), member("b"));
         settle();
 
-        assertThat(shown(abort).outcome()).isEqualTo(Outcome.ABORTED);
-        assertThat(told()).containsExactlyInAnyOrder("Abort a", "Abort b");
+        assertThat(transactionOf(abort).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(takeMessageSummaries()).containsExactlyInAnyOrder("Abort a", "Abort b");
     }
 }

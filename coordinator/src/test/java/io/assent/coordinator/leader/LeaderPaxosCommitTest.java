@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A leader of PAXOS_COMMIT transactions, between a log, a delivery and acceptors that do what the test says. */
+/** Tests how a leader runs and recovers Paxos Commit transactions, with a scripted log and three acceptors. */
 @Tag("U2")
 @Tag("Q1")
 @Tag("Q2")
@@ -38,165 +38,165 @@ import org.junit.jupiter.api.Test;
 @Tag("3.3")
 class LeaderPaxosCommitTest {
 
-    private static final Registered J = new Registered(List.of(
-            new RegistrarValue.Address("bank-a", Stage.ENDPOINT),
-            new RegistrarValue.Address("bank-b", Stage.ENDPOINT)));
+    private static final Registered MEMBERS = new Registered(List.of(
+            new RegistrarValue.Address("bank-a", LeaderFixture.ENDPOINT),
+            new RegistrarValue.Address("bank-b", LeaderFixture.ENDPOINT)));
 
-    private final Stage stage = Stage.founded();
+    private final LeaderFixture fixture = LeaderFixture.founded();
 
-    private CompletableFuture<LeaderAnswer> askToBegin() {
-        return stage.askToBegin(
+    private CompletableFuture<LeaderAnswer> requestBegin() {
+        return fixture.requestBegin(
                 new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, null, null));
     }
 
     private TransactionId begin() {
-        CompletableFuture<LeaderAnswer> answer = askToBegin();
-        stage.turn();
-        stage.applyAll();
-        return Stage.shown(answer).id();
+        CompletableFuture<LeaderAnswer> response = requestBegin();
+        fixture.runIteration();
+        fixture.applyAll();
+        return LeaderFixture.transactionOf(response).id();
     }
 
-    /** PREPARE of both members is on its way. */
+    /** Requests a commit, which sends PREPARE to both members. */
     private CompletableFuture<LeaderAnswer> commit(TransactionId id) {
-        return stage.commit(id, Group.Await.DECISION, Stage.member("bank-a"), Stage.member("bank-b"));
+        return fixture.commit(id, Group.Await.DECISION, LeaderFixture.member("bank-a"), LeaderFixture.member("bank-b"));
     }
 
     private void vote(Message message, Vote vote, boolean direct) {
-        stage.reply(message, new Reply.Voted(message.transaction(), message.branch(), vote, null, direct));
+        fixture.reply(message, new Reply.Voted(message.transaction(), message.branch(), vote, null, direct));
     }
 
     private void report(AcceptorId by, TransactionId id, String participant) {
-        AcceptorReply reply = stage.acceptors.tell(by, new AcceptorRequest.VoteBundle(id, J, List.of(participant)));
+        AcceptorReply reply = fixture.acceptors.send(by, new AcceptorRequest.VoteBundle(id, MEMBERS, List.of(participant)));
         assertThat(reply).isInstanceOf(AcceptorReply.VotesAccepted.class);
-        stage.acceptors.listener.accept(by, (AcceptorReply.VotesAccepted) reply);
-        stage.turn();
+        fixture.acceptors.listener.accept(by, (AcceptorReply.VotesAccepted) reply);
+        fixture.runIteration();
     }
 
     private List<LogRecord> records() {
-        return stage.log.handedOver;
+        return fixture.log.submitted;
     }
 
     @Test
-    void Q2_theLogNamesTheAcceptorsBeforeTheFirstTransactionIsBorn() {
-        CompletableFuture<LeaderAnswer> answer = askToBegin();
-        stage.turn();
-        assertThat(answer).isNotDone();
+    void logsTheAcceptorListBeforeTheFirstTransactionBegins_Q2() {
+        CompletableFuture<LeaderAnswer> response = requestBegin();
+        fixture.runIteration();
+        assertThat(response).isNotDone();
         assertThat(records()).last().isEqualTo(new LogRecord.Acceptors(ScriptedAcceptors.THREE));
-        stage.applyAll();
-        assertThat(Stage.shown(answer).id().protocol()).isEqualTo(Protocol.PAXOS_COMMIT);
-        assertThat(stage.log.state.acceptors().of(1)).isEqualTo(ScriptedAcceptors.THREE);
+        fixture.applyAll();
+        assertThat(LeaderFixture.transactionOf(response).id().protocol()).isEqualTo(Protocol.PAXOS_COMMIT);
+        assertThat(fixture.log.state.acceptors().of(1)).isEqualTo(ScriptedAcceptors.THREE);
     }
 
     @Test
-    void Q2_nothingIsBornWhileAReplicaWasNeverHeardOf() {
-        stage.acceptors.discovered = Optional.empty();
-        CompletableFuture<LeaderAnswer> answer = askToBegin();
-        stage.turn();
-        assertThat(answer).isCompletedWithValue(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
-        stage.acceptors.discovered = Optional.of(ScriptedAcceptors.THREE);
+    void rejectsBeginUntilAllAcceptorsAreDiscovered_Q2() {
+        fixture.acceptors.discovered = Optional.empty();
+        CompletableFuture<LeaderAnswer> response = requestBegin();
+        fixture.runIteration();
+        assertThat(response).isCompletedWithValue(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+        fixture.acceptors.discovered = Optional.of(ScriptedAcceptors.THREE);
         assertThat(begin()).isNotNull();
     }
 
     @Test
-    void Q1_aReplicaThatWasAnAcceptorBeforeStaysThatOne() {
+    void aNewLeaderKeepsTheLoggedAcceptorIdOfAReplicaWhoseStorageChanged_Q1() {
         begin();
-        stage.acceptors.discovered = Optional.of(ScriptedAcceptors.list(1, 2, 33));
-        stage.lead(2);
-        stage.turn();
-        stage.applyAll();
-        assertThat(stage.log.state.acceptors().of(2)).isEqualTo(ScriptedAcceptors.THREE);
+        fixture.acceptors.discovered = Optional.of(ScriptedAcceptors.list(1, 2, 33));
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.applyAll();
+        assertThat(fixture.log.state.acceptors().of(2)).isEqualTo(ScriptedAcceptors.THREE);
     }
 
     @Test
-    void Q2_aReplicaThatCameForALostOneIsAnAcceptorInAnotherTermOnly() {
+    void aReplacementReplicaBecomesAnAcceptorOnlyInANewTerm_Q2() {
         begin();
         AcceptorList renewed = new AcceptorList(List.of(
                 ScriptedAcceptors.THREE.acceptors().get(0),
                 ScriptedAcceptors.THREE.acceptors().get(1),
                 new AcceptorList.Entry(new AcceptorId("n3~0123456789", 9), "http://127.0.0.1:1/n3")));
-        stage.log.replicas = Stream.of("n1", "n2", "n3~0123456789")
+        fixture.log.replicas = Stream.of("n1", "n2", "n3~0123456789")
                 .map(id -> new Log.Replica(id.substring(0, 2), id, Log.Role.FOLLOWER, null, null))
                 .toList();
-        stage.acceptors.discovered = Optional.empty();
-        stage.pass(Duration.ofSeconds(15));
-        stage.turn();
-        assertThat(stage.log.handOvers).isZero();
+        fixture.acceptors.discovered = Optional.empty();
+        fixture.advanceTime(Duration.ofSeconds(15));
+        fixture.runIteration();
+        assertThat(fixture.log.transferCount).isZero();
 
-        stage.acceptors.discovered = Optional.of(renewed);
-        stage.pass(Duration.ofSeconds(15));
-        stage.turn();
-        assertThat(stage.log.handOvers).isPositive();
-        assertThat(stage.log.state.acceptors().of(1)).isEqualTo(ScriptedAcceptors.THREE);
+        fixture.acceptors.discovered = Optional.of(renewed);
+        fixture.advanceTime(Duration.ofSeconds(15));
+        fixture.runIteration();
+        assertThat(fixture.log.transferCount).isPositive();
+        assertThat(fixture.log.state.acceptors().of(1)).isEqualTo(ScriptedAcceptors.THREE);
 
-        stage.lead(2);
-        stage.turn();
-        stage.applyAll();
-        assertThat(stage.log.state.acceptors().of(2)).isEqualTo(renewed);
-        int before = stage.log.handOvers;
-        stage.pass(Duration.ofSeconds(15));
-        stage.turn();
-        assertThat(stage.log.handOvers).isEqualTo(before);
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.applyAll();
+        assertThat(fixture.log.state.acceptors().of(2)).isEqualTo(renewed);
+        int before = fixture.log.transferCount;
+        fixture.advanceTime(Duration.ofSeconds(15));
+        fixture.runIteration();
+        assertThat(fixture.log.transferCount).isEqualTo(before);
     }
 
-    /** Else what an earlier term left stays in doubt, and the horizon stands, for as long as the newcomer leads. */
+    /** Otherwise the earlier term's transactions would stay in doubt for as long as the new replica leads. */
     @Test
-    void Q2_aLeaderThatIsNoAcceptorOfAnEarlierTermLetsAnotherOneFindOutWhatItLeft() {
+    void transfersLeadershipToAnAcceptorOfTheEarlierTermToRecoverItsTransactions_Q2() {
         TransactionId id = begin();
         assertThat(commit(id)).isNotDone();
-        stage.acceptors.tell(ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, J, List.of("bank-a")));
-        stage.acceptors.self = new AcceptorId("n1~0123456789", 9);
-        stage.acceptors.discovered = Optional.empty();
-        stage.lead(2);
+        fixture.acceptors.send(ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-a")));
+        fixture.acceptors.self = new AcceptorId("n1~0123456789", 9);
+        fixture.acceptors.discovered = Optional.empty();
+        fixture.electNewLeader(2);
         for (int i = 0; i < 3; i++) {
-            stage.pass(Duration.ofSeconds(15));
-            stage.turn();
+            fixture.advanceTime(Duration.ofSeconds(15));
+            fixture.runIteration();
         }
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.PENDING);
-        assertThat(stage.log.handOvers).isPositive();
-        assertThat(List.of("n1", "n2", "n3")).allMatch(stage.log.handedTo);
-        assertThat(stage.log.handedTo).rejects("n1~0123456789");
-        int before = stage.log.handOvers;
-        stage.acceptors.self = ScriptedAcceptors.id(1);
-        stage.lead(3);
+        assertThat(fixture.log.transferCount).isPositive();
+        assertThat(List.of("n1", "n2", "n3")).allMatch(fixture.log.transferTargets);
+        assertThat(fixture.log.transferTargets).rejects("n1~0123456789");
+        int before = fixture.log.transferCount;
+        fixture.acceptors.self = ScriptedAcceptors.id(1);
+        fixture.electNewLeader(3);
         for (int i = 0; i < 3; i++) {
-            stage.pass(Duration.ofSeconds(15));
-            stage.applyAll();
+            fixture.advanceTime(Duration.ofSeconds(15));
+            fixture.applyAll();
         }
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.ABORTED);
-        assertThat(stage.log.handOvers).isEqualTo(before);
+        assertThat(fixture.log.transferCount).isEqualTo(before);
     }
 
     @Test
-    void votesAreRelayedAndTheOutcomeIsToldWhenAMajorityAcceptedThemAll() {
+    void relaysVotesAndCommitsOnceAMajorityOfAcceptorsHasAcceptedThem() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> answer = commit(id);
-        List<Message> prepares = stage.sent();
+        CompletableFuture<LeaderAnswer> response = commit(id);
+        List<Message> prepares = fixture.takeSentMessages();
         assertThat(prepares)
                 .hasSize(2)
                 .allSatisfy(message -> assertThat(((Message.Prepare) message).acceptors())
                         .extracting(AcceptorList.Entry::id)
                         .containsExactly(ScriptedAcceptors.id(1), ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
-        stage.acceptors.silent.add(ScriptedAcceptors.id(2));
-        stage.acceptors.silent.add(ScriptedAcceptors.id(3));
+        fixture.acceptors.unresponsive.add(ScriptedAcceptors.id(2));
+        fixture.acceptors.unresponsive.add(ScriptedAcceptors.id(3));
         vote(prepares.get(0), Vote.YES, false);
         vote(prepares.get(1), Vote.YES, false);
-        assertThat(answer).as("one acceptor of three").isNotDone();
-        stage.acceptors.silent.clear();
-        stage.pass(Duration.ofSeconds(3));
-        stage.turn();
-        assertThat(Stage.shown(answer).outcome()).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.sent()).hasSize(2).allMatch(Message.Commit.class::isInstance);
-        stage.applyAll();
-        assertThat(stage.log.state.open(id)).isNotNull();
+        assertThat(response).as("one acceptor of three").isNotDone();
+        fixture.acceptors.unresponsive.clear();
+        fixture.advanceTime(Duration.ofSeconds(3));
+        fixture.runIteration();
+        assertThat(LeaderFixture.transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.takeSentMessages()).hasSize(2).allMatch(Message.Commit.class::isInstance);
+        fixture.applyAll();
+        assertThat(fixture.log.state.open(id)).isNotNull();
         assertThat(records()).anyMatch(LogRecord.Learned.class::isInstance);
     }
 
     @Test
-    void votesThatTravelDirectlyAreNotRelayedWhileTheyAreReported() {
+    void doesNotRelayVotesThatParticipantsDeliveredDirectlyToTheAcceptors() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> answer = commit(id);
-        List<Message> prepares = stage.sent();
-        stage.acceptors.asked.clear();
+        CompletableFuture<LeaderAnswer> response = commit(id);
+        List<Message> prepares = fixture.takeSentMessages();
+        fixture.acceptors.requests.clear();
         for (Message prepare : prepares) {
             vote(prepare, Vote.YES, true);
         }
@@ -204,152 +204,152 @@ class LeaderPaxosCommitTest {
             report(ScriptedAcceptors.id(acceptor), id, "bank-a");
             report(ScriptedAcceptors.id(acceptor), id, "bank-b");
         }
-        assertThat(Stage.shown(answer).outcome()).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.acceptors.asked).isEmpty();
+        assertThat(LeaderFixture.transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.acceptors.requests).isEmpty();
     }
 
     @Test
-    void aDirectVoteThatIsLostIsRelayedAfterAMoment() {
+    void relaysADirectVoteThatTheAcceptorsDoNotReportInTime() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> answer = commit(id);
-        for (Message prepare : stage.sent()) {
+        CompletableFuture<LeaderAnswer> response = commit(id);
+        for (Message prepare : fixture.takeSentMessages()) {
             vote(prepare, Vote.YES, true);
         }
-        assertThat(answer).isNotDone();
-        stage.pass(Duration.ofMillis(200));
-        stage.turn();
-        assertThat(Stage.shown(answer).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(response).isNotDone();
+        fixture.advanceTime(Duration.ofMillis(200));
+        fixture.runIteration();
+        assertThat(LeaderFixture.transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
-    void Q8_aNoAbortsByABallotThatIsChosen() {
+    void aNoVoteAbortsOnlyAfterAMajorityOfAcceptorsAcceptsTheAbort_Q8() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> answer = commit(id);
-        List<Message> prepares = stage.sent();
-        stage.acceptors.silent.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
+        CompletableFuture<LeaderAnswer> response = commit(id);
+        List<Message> prepares = fixture.takeSentMessages();
+        fixture.acceptors.unresponsive.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
         vote(prepares.get(0), Vote.NO, false);
-        stage.pass(Duration.ofSeconds(3));
-        assertThat(answer).as("promised by one of three").isNotDone();
-        stage.acceptors.silent.clear();
+        fixture.advanceTime(Duration.ofSeconds(3));
+        assertThat(response).as("promised by one of three").isNotDone();
+        fixture.acceptors.unresponsive.clear();
         for (int i = 0; i < 10; i++) {
-            stage.pass(Duration.ofSeconds(3));
+            fixture.advanceTime(Duration.ofSeconds(3));
         }
-        assertThat(Stage.shown(answer).outcome()).isEqualTo(Outcome.ABORTED);
-        assertThat(stage.acceptors.tell(
-                        ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, J, List.of("bank-b"))))
+        assertThat(LeaderFixture.transactionOf(response).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(fixture.acceptors.send(
+                        ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-b"))))
                 .isInstanceOf(AcceptorReply.Refused.class);
     }
 
     @Test
-    void Q4_aLeaderOfALaterTermFindsOutWhatAcceptorsHold() {
+    void aNewLeaderRecoversOutcomesFromTheVotesThatAcceptorsHold_Q4() {
         TransactionId committed = begin();
         assertThat(commit(committed)).isNotDone();
         for (int acceptor = 1; acceptor <= 2; acceptor++) {
-            stage.acceptors.tell(
+            fixture.acceptors.send(
                     ScriptedAcceptors.id(acceptor),
-                    new AcceptorRequest.VoteBundle(committed, J, List.of("bank-a", "bank-b")));
+                    new AcceptorRequest.VoteBundle(committed, MEMBERS, List.of("bank-a", "bank-b")));
         }
         TransactionId undecided = begin();
         assertThat(commit(undecided)).isNotDone();
-        stage.acceptors.tell(ScriptedAcceptors.id(1), new AcceptorRequest.VoteBundle(undecided, J, List.of("bank-a")));
-        stage.lead(2);
-        stage.turn();
-        stage.applyAll();
-        stage.turn();
-        stage.applyAll();
+        fixture.acceptors.send(ScriptedAcceptors.id(1), new AcceptorRequest.VoteBundle(undecided, MEMBERS, List.of("bank-a")));
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.applyAll();
+        fixture.runIteration();
+        fixture.applyAll();
         assertThat(outcome(committed)).isEqualTo(OutcomeReader.Status.COMMITTED);
         assertThat(outcome(undecided)).isEqualTo(OutcomeReader.Status.ABORTED);
-        assertThat(stage.sent()).filteredOn(Message.Commit.class::isInstance).hasSize(2);
+        assertThat(fixture.takeSentMessages()).filteredOn(Message.Commit.class::isInstance).hasSize(2);
     }
 
     @Test
-    void Q4_whatNoAcceptorHoldsIsPendingUntilSomebodyAsksForItThenAborted() {
+    void aNewLeaderAbortsATransactionWithoutVotesOnlyWhenItsOutcomeIsRequested_Q4() {
         TransactionId id = begin();
         assertThat(commit(id)).isNotDone();
-        stage.lead(2);
-        stage.turn();
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.applyAll();
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.PENDING);
-        stage.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
-        stage.turn();
-        stage.applyAll();
-        stage.turn();
-        stage.applyAll();
+        fixture.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
+        fixture.runIteration();
+        fixture.applyAll();
+        fixture.runIteration();
+        fixture.applyAll();
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.ABORTED);
     }
 
     @Test
-    void D2_aKeyThatBeganUnderAnEarlierLeaderHasThatTransactionFoundOut() {
+    void retryingAnIdempotencyKeyAtANewLeaderRecoversTheOriginalTransaction_D2() {
         Group.Begin keyed = new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, "k", "d");
-        CompletableFuture<LeaderAnswer> first = stage.askToBegin(keyed);
-        stage.turn();
-        stage.applyAll();
-        stage.turn();
-        stage.applyAll();
-        TransactionId id = Stage.shown(first).id();
-        stage.lead(2);
-        stage.turn();
-        stage.applyAll();
-        assertThat(stage.askToBegin(keyed)).isCompletedWithValue(LeaderAnswer.Plain.LEADER_CHANGED);
-        stage.turn();
-        stage.applyAll();
-        stage.turn();
-        stage.applyAll();
-        Transaction again = Stage.shown(stage.askToBegin(keyed));
+        CompletableFuture<LeaderAnswer> first = fixture.requestBegin(keyed);
+        fixture.runIteration();
+        fixture.applyAll();
+        fixture.runIteration();
+        fixture.applyAll();
+        TransactionId id = LeaderFixture.transactionOf(first).id();
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.applyAll();
+        assertThat(fixture.requestBegin(keyed)).isCompletedWithValue(LeaderAnswer.Plain.LEADER_CHANGED);
+        fixture.runIteration();
+        fixture.applyAll();
+        fixture.runIteration();
+        fixture.applyAll();
+        Transaction again = LeaderFixture.transactionOf(fixture.requestBegin(keyed));
         assertThat(again.id()).isEqualTo(id);
         assertThat(again.outcome()).isEqualTo(Outcome.ABORTED);
     }
 
     @Test
-    void U1_aTransactionOfATermWithoutAcceptorsWasNeverBorn() {
+    void reportsATransactionFromATermWithoutAcceptorsAsAborted_U1() {
         TransactionId id = begin();
-        stage.lead(3);
+        fixture.electNewLeader(3);
         TransactionId never = TransactionId.issue(
                 new TransactionId.Birth(0, id.incarnation(), 2, 0),
                 Protocol.PAXOS_COMMIT,
                 1,
-                stage.log.state.founded().key());
+                fixture.log.state.founded().key());
         assertThat(outcome(never)).isEqualTo(OutcomeReader.Status.ABORTED);
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.PENDING);
     }
 
     @Test
-    void Q6_theHorizonWaitsUntilAMajorityHasSealed() {
-        Stage young = new Stage(
+    void outcomesExpireOnlyAfterAMajorityOfAcceptorsIsSealedAgainstLateVotes_Q6() {
+        LeaderFixture young = new LeaderFixture(
                 new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofMinutes(1), Duration.ZERO),
                 IntentLog.PREPARE,
                 Duration.ZERO);
-        young.turn();
+        young.runIteration();
         young.applyAll();
-        CompletableFuture<LeaderAnswer> begun = young.askToBegin(
+        CompletableFuture<LeaderAnswer> begun = young.requestBegin(
                 new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, null, null));
-        young.turn();
+        young.runIteration();
         young.applyAll();
-        TransactionId id = Stage.shown(begun).id();
+        TransactionId id = LeaderFixture.transactionOf(begun).id();
         assertThat(young.abort(id)).isDone();
-        young.pass(Duration.ofSeconds(15));
-        young.acceptors.silent.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
+        young.advanceTime(Duration.ofSeconds(15));
+        young.acceptors.unresponsive.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
         for (int i = 0; i < 30; i++) {
-            young.pass(Duration.ofSeconds(5));
+            young.advanceTime(Duration.ofSeconds(5));
             young.applyAll();
         }
         assertThat(young.log.state.horizon()).isEqualTo(Horizon.NONE);
-        young.acceptors.silent.clear();
+        young.acceptors.unresponsive.clear();
         for (int i = 0; i < 30; i++) {
-            young.pass(Duration.ofSeconds(5));
+            young.advanceTime(Duration.ofSeconds(5));
             young.applyAll();
         }
         assertThat(young.log.state.horizon().covers(id)).isTrue();
-        assertThat(young.acceptors.tell(
-                        ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, J, List.of("bank-a"))))
+        assertThat(young.acceptors.send(
+                        ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-a"))))
                 .isEqualTo(new AcceptorReply.Rejected(id, AcceptorReply.Reason.SEALED));
     }
 
     @Test
-    void Q6_aSealOfAnEarlierLeaderIsLiftedByOneOfItsOwn() {
+    void aNewLeaderAbortsAPartlyVotedTransactionOnAcceptorsThatAnEarlierLeaderSealed_Q6() {
         TransactionId id = begin();
         assertThat(commit(id)).isNotDone();
-        stage.acceptors.tell(ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, J, List.of("bank-a")));
+        fixture.acceptors.send(ScriptedAcceptors.id(2), new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-a")));
         AcceptorRequest.Seal seal = new AcceptorRequest.Seal(
                 id.incarnation(),
                 1,
@@ -357,19 +357,19 @@ class LeaderPaxosCommitTest {
                 1,
                 Ballot.of(ScriptedAcceptors.THREE, 50, ScriptedAcceptors.id(2)));
         for (AcceptorList.Entry acceptor : ScriptedAcceptors.THREE.acceptors()) {
-            assertThat(stage.acceptors.tell(acceptor.id(), seal)).isInstanceOf(AcceptorReply.Sealed.class);
+            assertThat(fixture.acceptors.send(acceptor.id(), seal)).isInstanceOf(AcceptorReply.Sealed.class);
         }
-        stage.lead(2);
+        fixture.electNewLeader(2);
         for (int i = 0; i < 20 && outcome(id) == OutcomeReader.Status.PENDING; i++) {
-            stage.pass(Duration.ofSeconds(5));
-            stage.applyAll();
+            fixture.advanceTime(Duration.ofSeconds(5));
+            fixture.applyAll();
         }
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.ABORTED);
-        assertThat(stage.log.state.read(id)).isInstanceOf(TransactionStatus.Finished.class);
+        assertThat(fixture.log.state.read(id)).isInstanceOf(TransactionStatus.Finished.class);
     }
 
     @Test
-    void Q6_whatNoAcceptorHoldsIsFoundOutUnderTheSealToo() {
+    void aNewLeaderAbortsATransactionWithoutVotesOnAcceptorsThatAnEarlierLeaderSealed_Q6() {
         TransactionId id = begin();
         assertThat(commit(id)).isNotDone();
         AcceptorRequest.Seal seal = new AcceptorRequest.Seal(
@@ -379,37 +379,37 @@ class LeaderPaxosCommitTest {
                 1,
                 Ballot.of(ScriptedAcceptors.THREE, 50, ScriptedAcceptors.id(2)));
         for (AcceptorList.Entry acceptor : ScriptedAcceptors.THREE.acceptors()) {
-            assertThat(stage.acceptors.tell(acceptor.id(), seal)).isInstanceOf(AcceptorReply.Sealed.class);
+            assertThat(fixture.acceptors.send(acceptor.id(), seal)).isInstanceOf(AcceptorReply.Sealed.class);
         }
-        stage.lead(2);
-        stage.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
+        fixture.electNewLeader(2);
+        fixture.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
         for (int i = 0; i < 20 && outcome(id) == OutcomeReader.Status.PENDING; i++) {
-            stage.pass(Duration.ofSeconds(5));
-            stage.applyAll();
+            fixture.advanceTime(Duration.ofSeconds(5));
+            fixture.applyAll();
         }
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.ABORTED);
     }
 
     @Test
-    void U2_aDeposedLeaderWhoseTransactionIsForgottenElsewhereNeitherAnswersForItNorLeadsOn() {
+    void aStaleLeaderStepsDownWithoutAnOutcomeWhenAcceptorsHaveDeletedItsTransaction_U2() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> answer = commit(id);
-        // Others have committed it and forgotten it since; no record of theirs has reached this replica.
+        CompletableFuture<LeaderAnswer> response = commit(id);
+        // A later leader has committed and expired the transaction, but its records have not reached this replica.
         for (int acceptor = 2; acceptor <= 3; acceptor++) {
-            stage.acceptors.tell(
+            fixture.acceptors.send(
                     ScriptedAcceptors.id(acceptor), new AcceptorRequest.Forget(id.incarnation(), Horizon.of(id)));
         }
-        stage.pass(Duration.ofSeconds(31));
-        for (int i = 0; i < 10 && !stage.isDeposed(); i++) {
-            stage.turn();
+        fixture.advanceTime(Duration.ofSeconds(31));
+        for (int i = 0; i < 10 && !fixture.isDeposed(); i++) {
+            fixture.runIteration();
         }
-        assertThat(stage.isDeposed()).isTrue();
+        assertThat(fixture.isDeposed()).isTrue();
         assertThat(outcome(id)).isEqualTo(OutcomeReader.Status.PENDING);
-        stage.leader().retire();
-        Stage.assertLeaderChanged(answer);
+        fixture.leader().retire();
+        LeaderFixture.assertLeaderChanged(response);
     }
 
     private OutcomeReader.Status outcome(TransactionId id) {
-        return stage.reader().outcome(id).status();
+        return fixture.reader().outcome(id).status();
     }
 }

@@ -1,8 +1,8 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.member;
-import static io.assent.coordinator.leader.Stage.prepared;
-import static io.assent.coordinator.leader.Stage.shown;
+import static io.assent.coordinator.leader.LeaderFixture.member;
+import static io.assent.coordinator.leader.LeaderFixture.prepared;
+import static io.assent.coordinator.leader.LeaderFixture.transactionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
@@ -23,64 +23,64 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** An operator ends what is stuck: the log finishes the transaction, and the horizon moves again. */
+/** Tests that an operator's resolution of a stuck branch finishes the transaction and lets it expire. */
 class LeaderResolutionTest {
 
-    private Stage stage = Stage.founded();
+    private LeaderFixture fixture = LeaderFixture.founded();
 
-    /** One that committed under a name, and whose only branch says that it has rolled back. */
+    /** Commits a named transaction whose only branch reports a heuristic rollback. */
     private TransactionId withHeuristic() {
         Transaction.Description named = new Transaction.Description("transfer", null, null);
-        TransactionId id = shown(stage.askToBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, named, null, null)))
+        TransactionId id = transactionOf(fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, named, null, null)))
                 .id();
-        var unused = stage.commit(id, prepared("a"));
-        stage.applyAll();
-        Message commit = stage.sent().getFirst();
-        stage.reply(commit, new Reply.Heuristic(id, "a", HeuristicKind.ROLLBACK));
-        stage.applyAll();
-        stage.pass(Duration.ofMillis(20)); // Nobody waits for the acknowledgement, so it looks for company.
-        stage.applyAll();
-        assertThat(stage.leader.table().size()).isZero();
+        var unused = fixture.commit(id, prepared("a"));
+        fixture.applyAll();
+        Message commit = fixture.takeSentMessages().getFirst();
+        fixture.reply(commit, new Reply.Heuristic(id, "a", HeuristicKind.ROLLBACK));
+        fixture.applyAll();
+        fixture.advanceTime(Duration.ofMillis(20)); // The acknowledgement is logged after the batch delay.
+        fixture.applyAll();
+        assertThat(fixture.leader.table().size()).isZero();
         return id;
     }
 
     private void assertFinishedAndForgotten(TransactionId id) {
-        assertThat(stage.reader().open()).isEmpty();
+        assertThat(fixture.reader().open()).isEmpty();
         for (int i = 0; i < 3; i++) {
-            stage.pass(Stage.LIMITS.retention());
-            stage.applyAll();
+            fixture.advanceTime(LeaderFixture.LIMITS.retention());
+            fixture.applyAll();
         }
-        assertThat(stage.log.state.horizon().covers(id)).isTrue();
+        assertThat(fixture.log.state.horizon().covers(id)).isTrue();
     }
 
     @Test
-    void aHeuristicOutcomeHoldsTheHorizonUntilItIsResolved() {
+    void aTransactionWithAHeuristicOutcomeDoesNotExpireUntilResolved() {
         TransactionId id = withHeuristic();
-        stage.pass(Stage.LIMITS.retention().multipliedBy(2));
-        stage.applyAll();
-        stage.pass(Stage.LIMITS.retention().multipliedBy(2));
-        stage.applyAll();
-        assertThat(stage.log.state.horizon().covers(id)).isFalse();
+        fixture.advanceTime(LeaderFixture.LIMITS.retention().multipliedBy(2));
+        fixture.applyAll();
+        fixture.advanceTime(LeaderFixture.LIMITS.retention().multipliedBy(2));
+        fixture.applyAll();
+        assertThat(fixture.log.state.horizon().covers(id)).isFalse();
 
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.COMMITTED);
-        assertThat(answer).isNotDone();
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        assertThat(response).isNotDone();
+        fixture.applyAll();
 
-        Transaction resolved = shown(answer);
+        Transaction resolved = transactionOf(response);
         assertThat(resolved.heuristics()).containsExactly(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, true));
         assertThat(resolved.description().name()).isEqualTo("transfer");
-        assertThat(shown(stage.resolve(id, "a", Outcome.COMMITTED))).isEqualTo(resolved);
-        assertThat(stage.log.pending).isEmpty();
+        assertThat(transactionOf(fixture.resolve(id, "a", Outcome.COMMITTED))).isEqualTo(resolved);
+        assertThat(fixture.log.pending).isEmpty();
         assertFinishedAndForgotten(id);
     }
 
     @Test
-    void whoKeepsWhatHasEndedHearsOfItOnceMore() {
+    void archivesATransactionAgainAfterItsHeuristicOutcomeIsResolved() {
         TransactionId id = withHeuristic();
-        var unused = stage.resolve(id, "a", Outcome.COMMITTED);
-        stage.applyAll();
+        var unused = fixture.resolve(id, "a", Outcome.COMMITTED);
+        fixture.applyAll();
 
-        assertThat(stage.archived)
+        assertThat(fixture.archived)
                 .extracting(Transaction::heuristics)
                 .containsExactly(
                         List.of(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, false)),
@@ -88,128 +88,128 @@ class LeaderResolutionTest {
     }
 
     @Test
-    void aLaterLeaderResolvesWhatItFindsInTheLog() {
+    void aNewLeaderResolvesAHeuristicOutcomeFromAnEarlierTerm() {
         TransactionId id = withHeuristic();
-        stage.lead(2);
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        fixture.applyAll();
 
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.ABORTED);
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        fixture.applyAll();
 
-        assertThat(shown(answer).outcome()).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.state.open()).isEmpty();
+        assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.log.state.open()).isEmpty();
     }
 
     @Test
-    void aLeaderThatRemembersNothingAnswersFromTheLog() {
-        stage = Stage.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1), Duration.ZERO));
+    void resolvesFromTheLogWhenTheTransactionIsNotCached() {
+        fixture = LeaderFixture.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1), Duration.ZERO));
         TransactionId id = withHeuristic();
 
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.ABORTED);
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        fixture.applyAll();
 
-        assertThat(shown(answer).outcome()).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.log.state.open()).isEmpty();
+        assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.log.state.open()).isEmpty();
     }
 
     @Test
-    void anAbortedTransactionKeepsItsReason() {
-        TransactionId id = stage.begin();
-        var unused = stage.abort(id, member("a"));
-        Message abort = stage.sent().getFirst();
-        stage.reply(abort, new Reply.Heuristic(id, "a", HeuristicKind.COMMIT));
-        stage.applyAll();
+    void anAbortedTransactionKeepsItsAbortReasonAfterResolution() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.abort(id, member("a"));
+        Message abort = fixture.takeSentMessages().getFirst();
+        fixture.reply(abort, new Reply.Heuristic(id, "a", HeuristicKind.COMMIT));
+        fixture.applyAll();
 
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.ABORTED);
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        fixture.applyAll();
 
-        assertThat(shown(answer).reason()).isEqualTo(AbortReason.of(AbortReason.Code.INITIATOR));
+        assertThat(transactionOf(response).reason()).isEqualTo(AbortReason.of(AbortReason.Code.INITIATOR));
         assertFinishedAndForgotten(id);
     }
 
     @Test
-    void whoIsGoneForGoodIsToldNoMore() {
-        TransactionId id = stage.begin();
-        CompletableFuture<LeaderAnswer> committed = stage.commit(id, prepared("a"), prepared("b"));
-        stage.applyAll();
-        stage.sent().stream().filter(message -> message.branch().equals("b")).forEach(stage::acknowledge);
+    void resolvingAnUnresponsiveBranchStopsRetriesAndFinishesTheTransaction() {
+        TransactionId id = fixture.begin();
+        CompletableFuture<LeaderAnswer> committed = fixture.commit(id, prepared("a"), prepared("b"));
+        fixture.applyAll();
+        fixture.takeSentMessages().stream().filter(message -> message.branch().equals("b")).forEach(fixture::acknowledge);
         assertThat(committed).isNotDone();
 
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.COMMITTED);
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        fixture.applyAll();
 
-        assertThat(shown(answer).state()).isEqualTo(Transaction.State.COMMITTED);
-        assertThat(shown(committed).heuristics()).isEmpty();
-        assertThat(stage.delivery.takenBack).extracting(Message::branch).containsExactly("a");
+        assertThat(transactionOf(response).state()).isEqualTo(Transaction.State.COMMITTED);
+        assertThat(transactionOf(committed).heuristics()).isEmpty();
+        assertThat(fixture.delivery.withdrawnMessages).extracting(Message::branch).containsExactly("a");
         assertFinishedAndForgotten(id);
     }
 
     @Test
-    void whatAnOperatorHasToldOfOneBranchIsKnownToALaterLeader() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"), prepared("b"));
-        stage.applyAll();
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.COMMITTED);
-        stage.applyAll();
-        assertThat(answer).isDone();
+    void aNewLeaderDoesNotResendCommitToAResolvedBranch() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"), prepared("b"));
+        fixture.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        fixture.applyAll();
+        assertThat(response).isDone();
 
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        assertThat(stage.sent()).extracting(Message::branch).containsExactly("b");
+        assertThat(fixture.takeSentMessages()).extracting(Message::branch).containsExactly("b");
     }
 
     @Test
-    void aBranchThatWasRolledBackIsReportedAndThenSettled() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"));
-        stage.applyAll();
+    void resolvingABranchAsAbortedAfterACommitRecordsAHeuristicRollback() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"));
+        fixture.applyAll();
 
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.ABORTED);
-        stage.applyAll();
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        fixture.applyAll();
 
-        assertThat(shown(answer).heuristics()).containsExactly(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, true));
-        assertThat(stage.log.handedOver).contains(new LogRecord.HeuristicResolved(id, "a", "anna"));
+        assertThat(transactionOf(response).heuristics()).containsExactly(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, true));
+        assertThat(fixture.log.submitted).contains(new LogRecord.HeuristicResolved(id, "a", "anna"));
         assertFinishedAndForgotten(id);
     }
 
     @Test
-    void whatIsUndecidedOrFinishedHasNothingToResolve() {
-        TransactionId id = stage.begin();
-        assertRefused(stage.resolve(id, "a", Outcome.COMMITTED));
-        var unused = stage.commit(id, prepared("a"));
-        stage.applyAll();
-        stage.acknowledge(stage.sent().getFirst());
-        stage.applyAll();
+    void rejectsResolvingAnUndecidedTransactionOrContradictingAFinishedTransaction() {
+        TransactionId id = fixture.begin();
+        assertRefused(fixture.resolve(id, "a", Outcome.COMMITTED));
+        var unused = fixture.commit(id, prepared("a"));
+        fixture.applyAll();
+        fixture.acknowledge(fixture.takeSentMessages().getFirst());
+        fixture.applyAll();
 
-        assertRefused(stage.resolve(id, "a", Outcome.ABORTED));
-        assertRefused(stage.resolve(id, "b", Outcome.COMMITTED));
-        assertThat(shown(stage.resolve(id, "a", Outcome.COMMITTED)).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertRefused(fixture.resolve(id, "a", Outcome.ABORTED));
+        assertRefused(fixture.resolve(id, "b", Outcome.COMMITTED));
+        assertThat(transactionOf(fixture.resolve(id, "a", Outcome.COMMITTED)).outcome()).isEqualTo(Outcome.COMMITTED);
     }
 
-    private static void assertRefused(CompletableFuture<LeaderAnswer> answer) {
-        assertThat(answer).isCompleted();
-        assertThat(answer.join())
+    private static void assertRefused(CompletableFuture<LeaderAnswer> response) {
+        assertThat(response).isCompleted();
+        assertThat(response.join())
                 .isInstanceOfSatisfying(
                         LeaderAnswer.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(RequestRefusal.NOTHING_TO_RESOLVE));
     }
 
     @Test
-    void whoeverAskedALeaderThatIsDeposedMustAskAgain() {
+    void aPendingResolutionFailsWhenTheLeaderChanges() {
         TransactionId id = withHeuristic();
-        CompletableFuture<LeaderAnswer> answer = stage.resolve(id, "a", Outcome.COMMITTED);
+        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
 
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        Stage.assertLeaderChanged(answer);
+        LeaderFixture.assertLeaderChanged(response);
     }
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void theAuditLogNamesWhoToldWhatAndWhyInOneLine(CapturedOutput output) {
+    void theAuditLogRecordsOperatorOutcomeAndReasonOnOneLine(CapturedOutput output) {
         TransactionId id = withHeuristic();
 
-        var unused = stage.resolve(id, "a", Outcome.COMMITTED);
+        var unused = fixture.resolve(id, "a", Outcome.COMMITTED);
 
         assertThat(output.getOut())
                 .containsPattern("assent\\.audit .*An operator resolves a branch: transaction=" + id

@@ -35,115 +35,118 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader advances the floor, so that acceptors drop transactions whose outcomes are retained for 24 hours. */
+/**
+ * Tests how a leader advances the floor, the point up to which Paxos acceptors may delete their records. The log still
+ * retains the outcomes for 24 hours.
+ */
 @Tag("Q9")
 @Tag("Q10")
 class LeaderSettlementTest {
 
     private static final Duration INTERVAL = Duration.ofSeconds(10);
     private static final int SEGMENT_BYTES = 2_048;
-    private static final Registered J =
-            new Registered(List.of(new Address("bank-a", Stage.ENDPOINT), new Address("bank-b", Stage.ENDPOINT)));
+    private static final Registered MEMBERS =
+            new Registered(List.of(new Address("bank-a", LeaderFixture.ENDPOINT), new Address("bank-b", LeaderFixture.ENDPOINT)));
 
-    private final Stage stage =
-            Stage.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(24), Duration.ZERO));
-    private final GroupState state = stage.log.state;
+    private final LeaderFixture fixture =
+            LeaderFixture.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(24), Duration.ZERO));
+    private final GroupState state = fixture.log.state;
 
     @AfterEach
     void closeStores() {
-        stage.acceptors.stores.values().forEach(AcceptorStore::close);
+        fixture.acceptors.stores.values().forEach(AcceptorStore::close);
     }
 
     private void upgrade() {
-        stage.applyElsewhere(new LogRecord.Version(ClusterVersion.RETENTION));
+        fixture.applyFromOtherLeader(new LogRecord.Version(ClusterVersion.RETENTION));
     }
 
     private TransactionId begin(Protocol protocol) {
-        CompletableFuture<LeaderAnswer> response = stage.askToBegin(
+        CompletableFuture<LeaderAnswer> response = fixture.requestBegin(
                 new Group.Begin(protocol, Duration.ofHours(1).toMillis(), Transaction.Description.NONE, null, null));
-        stage.turn();
-        stage.applyAll();
-        return Stage.shown(response).id();
+        fixture.runIteration();
+        fixture.applyAll();
+        return LeaderFixture.transactionOf(response).id();
     }
 
     private CompletableFuture<LeaderAnswer> requestCommit(TransactionId id) {
-        return stage.commit(id, Group.Await.DECISION, Stage.member("bank-a"), Stage.member("bank-b"));
+        return fixture.commit(id, Group.Await.DECISION, LeaderFixture.member("bank-a"), LeaderFixture.member("bank-b"));
     }
 
     /** The acceptors choose commit. LEARNED is submitted, but not applied. */
     private TransactionId choose(TransactionId id) {
-        stage.sent();
+        fixture.takeSentMessages();
         CompletableFuture<LeaderAnswer> response = requestCommit(id);
-        stage.sent().forEach(prepare -> stage.vote(prepare, Vote.YES));
+        fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
         assertThat(response).isDone();
         return id;
     }
 
     private TransactionId commit() {
         TransactionId id = choose(begin(Protocol.PAXOS_COMMIT));
-        stage.sent().forEach(stage::acknowledge);
-        stage.applyAll();
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
+        fixture.applyAll();
         return id;
     }
 
     /** Lets one interval pass, and the acceptors reply. */
     private void tick() {
-        stage.pass(INTERVAL);
+        fixture.advanceTime(INTERVAL);
         for (int i = 0; i < 6; i++) {
-            stage.turn();
+            fixture.runIteration();
         }
     }
 
     private void run(int intervals) {
         for (int i = 0; i < intervals; i++) {
             tick();
-            stage.applyAll();
+            fixture.applyAll();
         }
     }
 
     private AcceptorReply vote(int acceptor, TransactionId id) {
-        return stage.acceptors.tell(
-                ScriptedAcceptors.id(acceptor), new AcceptorRequest.VoteBundle(id, J, List.of("bank-a", "bank-b")));
+        return fixture.acceptors.send(
+                ScriptedAcceptors.id(acceptor), new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-a", "bank-b")));
     }
 
     private Status outcome(TransactionId id) {
-        return stage.reader().outcome(id).status();
+        return fixture.reader().outcome(id).status();
     }
 
     private List<LogRecord> settledRecords() {
-        return stage.log.handedOver.stream()
+        return fixture.log.submitted.stream()
                 .filter(LogRecord.Settled.class::isInstance)
                 .toList();
     }
 
     @Test
-    void nothingIsWrittenWithoutPaxosCommit() {
+    void writesNoSettledRecordWithoutPaxosCommitTransactions() {
         upgrade();
-        assertThat(stage.abort(begin(Protocol.TWO_PHASE))).isDone();
+        assertThat(fixture.abort(begin(Protocol.TWO_PHASE))).isDone();
         run(5);
         assertThat(settledRecords()).isEmpty();
-        assertThat(stage.acceptors.asked).isEmpty();
+        assertThat(fixture.acceptors.requests).isEmpty();
     }
 
     @Test
-    void nothingIsWrittenBeforeTheUpgradeOrAfterTheLastTransactionIsSettled() {
+    void writesOneSettledRecordAndOnlyAfterTheClusterVersionIsRaised() {
         TransactionId id = commit();
-        stage.acceptors.asked.clear();
+        fixture.acceptors.requests.clear();
         run(5);
         assertThat(settledRecords()).isEmpty();
-        assertThat(stage.acceptors.asked).isEmpty();
+        assertThat(fixture.acceptors.requests).isEmpty();
 
         upgrade();
         run(1);
-        stage.acceptors.asked.clear();
-        assertThat(stage.abort(begin(Protocol.TWO_PHASE))).isDone();
+        fixture.acceptors.requests.clear();
+        assertThat(fixture.abort(begin(Protocol.TWO_PHASE))).isDone();
         run(5);
         assertThat(settledRecords()).containsExactly(new LogRecord.Settled(Horizon.of(id)));
-        assertThat(stage.acceptors.asked).isEmpty();
+        assertThat(fixture.acceptors.requests).isEmpty();
     }
 
     @Test
-    void onlyAnUndecidedPaxosTransactionHoldsBackTheFloor() {
+    void onlyAnUndecidedPaxosTransactionBlocksAcceptorCleanup() {
         upgrade();
         begin(Protocol.TWO_PHASE);
         TransactionId unacknowledged = choose(begin(Protocol.PAXOS_COMMIT));
@@ -153,7 +156,7 @@ class LeaderSettlementTest {
         assertThat(state.floor()).isEqualTo(Horizon.of(unacknowledged));
 
         choose(slow);
-        stage.applyAll();
+        fixture.applyAll();
         run(1);
         assertThat(state.floor()).isEqualTo(Horizon.of(last));
         assertThat(List.of(unacknowledged, slow, last))
@@ -162,7 +165,7 @@ class LeaderSettlementTest {
     }
 
     @Test
-    void theFloorWaitsUntilLearnedIsAppliedAndAMajorityIsSealed() {
+    void acceptorCleanupWaitsUntilTheOutcomeIsLoggedAndAMajorityResponds() {
         upgrade();
         TransactionId id = choose(begin(Protocol.PAXOS_COMMIT));
         tick();
@@ -170,75 +173,75 @@ class LeaderSettlementTest {
         tick();
         assertThat(settledRecords()).isEmpty();
 
-        stage.acceptors.silent.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
+        fixture.acceptors.unresponsive.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
         run(3);
         assertThat(settledRecords()).isEmpty();
 
-        stage.acceptors.silent.remove(ScriptedAcceptors.id(2));
+        fixture.acceptors.unresponsive.remove(ScriptedAcceptors.id(2));
         run(1);
         assertThat(state.floor()).isEqualTo(Horizon.of(id));
     }
 
     @Test
-    void votesThatOnlyAnUnsealedAcceptorHoldsNeverCommit() {
+    void abortsATransactionWhoseVotesReachedOnlyAnAcceptorThatMissedTheCleanup() {
         upgrade();
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
         assertThat(requestCommit(id)).isNotDone();
         assertThat(vote(3, id)).isInstanceOf(AcceptorReply.VotesAccepted.class);
-        stage.acceptors.silent.add(ScriptedAcceptors.id(3));
-        stage.lead(2);
-        stage.turn();
-        stage.applyAll();
+        fixture.acceptors.unresponsive.add(ScriptedAcceptors.id(3));
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.applyAll();
         tick();
         assertThat(settledRecords()).containsExactly(new LogRecord.Settled(Horizon.endOf(1)));
 
         // The holder of the votes returns while SETTLED is still in flight, and a participant asks for the outcome.
-        stage.acceptors.silent.set(0, ScriptedAcceptors.id(2));
-        stage.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
+        fixture.acceptors.unresponsive.set(0, ScriptedAcceptors.id(2));
+        fixture.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
         tick();
         assertThat(outcome(id)).isEqualTo(Status.PENDING);
-        stage.applyAll();
+        fixture.applyAll();
         assertThat(outcome(id)).isEqualTo(Status.ABORTED);
 
-        stage.lead(3);
-        stage.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
+        fixture.electNewLeader(3);
+        fixture.leader().handle(new Request.Settle(id, new CompletableFuture<>()));
         run(3);
         assertThat(outcome(id)).isEqualTo(Status.ABORTED);
-        assertThat(stage.acceptors.asked).noneMatch(AcceptorRequest.Phase1a.class::isInstance);
+        assertThat(fixture.acceptors.requests).noneMatch(AcceptorRequest.Phase1a.class::isInstance);
         assertThat(vote(2, id)).isEqualTo(new AcceptorReply.Rejected(id, AcceptorReply.Reason.SEALED));
     }
 
     @Test
-    void theAcceptorsOfSettledTermsAreNeverNeededAgain() {
+    void readsAndExpiresOutcomesOfASettledTermWithoutContactingAcceptors() {
         upgrade();
         TransactionId id = commit();
         run(6);
-        stage.lead(2);
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        fixture.applyAll();
         run(2);
         assertThat(state.floor()).isEqualTo(Horizon.endOf(1));
 
-        stage.acceptors.silent.addAll(stage.acceptors.all.keySet());
-        stage.acceptors.asked.clear();
+        fixture.acceptors.unresponsive.addAll(fixture.acceptors.all.keySet());
+        fixture.acceptors.requests.clear();
         run(2);
         assertThat(outcome(id)).isEqualTo(Status.COMMITTED);
-        stage.pass(Duration.ofHours(24));
+        fixture.advanceTime(Duration.ofHours(24));
         run(7);
         assertThat(outcome(id)).isEqualTo(Status.EXPIRED);
-        assertThat(stage.acceptors.asked).isEmpty();
+        assertThat(fixture.acceptors.requests).isEmpty();
     }
 
     @Test
-    void theHorizonDoesNotFollowTheFloorToTheEndOfATerm() {
+    void acceptorCleanupOfAWholeTermDoesNotMoveTheRetentionHorizonToTheTermsEnd() {
         upgrade();
         commit();
-        stage.lead(2);
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        fixture.applyAll();
         run(2);
-        stage.acceptors.silent.addAll(stage.acceptors.all.keySet());
-        assertThat(stage.abort(begin(Protocol.TWO_PHASE))).isDone();
+        fixture.acceptors.unresponsive.addAll(fixture.acceptors.all.keySet());
+        assertThat(fixture.abort(begin(Protocol.TWO_PHASE))).isDone();
         run(7);
-        stage.pass(Duration.ofHours(25));
+        fixture.advanceTime(Duration.ofHours(25));
         run(7);
         assertThat(state.floor()).isEqualTo(Horizon.endOf(1));
         assertThat(state.horizon().isEndOfTerm()).isFalse();
@@ -247,7 +250,7 @@ class LeaderSettlementTest {
     /** A later leader has committed and settled the transaction, and none of its records has reached this replica. */
     private void dropElsewhere(TransactionId id) {
         for (int acceptor = 2; acceptor <= 3; acceptor++) {
-            stage.acceptors.tell(
+            fixture.acceptors.send(
                     ScriptedAcceptors.id(acceptor), new AcceptorRequest.Forget(id.incarnation(), Horizon.of(id)));
         }
     }
@@ -255,11 +258,11 @@ class LeaderSettlementTest {
     @Test
     void aDeposedLeaderDoesNotReportADroppedTransactionAsExpired() {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
-        stage.lead(2);
+        fixture.electNewLeader(2);
         dropElsewhere(id);
-        CompletableFuture<LeaderAnswer> response = stage.abort(id);
+        CompletableFuture<LeaderAnswer> response = fixture.abort(id);
         tick();
-        Stage.assertLeaderChanged(response);
+        LeaderFixture.assertLeaderChanged(response);
     }
 
     @Test
@@ -267,15 +270,15 @@ class LeaderSettlementTest {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
         assertThat(requestCommit(id)).isNotDone();
         dropElsewhere(id);
-        stage.sent().forEach(prepare -> stage.vote(prepare, Vote.YES));
+        fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
         tick();
-        assertThat(stage.isDeposed()).isTrue();
-        assertThat(stage.reader().show(id).state()).isEqualTo(Transaction.State.PREPARING);
+        assertThat(fixture.isDeposed()).isTrue();
+        assertThat(fixture.reader().show(id).state()).isEqualTo(Transaction.State.PREPARING);
     }
 
     @Test
     @SystemTest
-    void diskAndHeapOfAcceptorsAreLevelUnderSteadyLoad(@TempDir Path directory) throws IOException {
+    void acceptorDiskAndHeapUsageStayBoundedUnderSteadyLoad(@TempDir Path directory) throws IOException {
         openStores(directory);
         List<TransactionId> committed = new ArrayList<>();
         for (int round = 0; round < 20; round++) {
@@ -290,7 +293,7 @@ class LeaderSettlementTest {
             commitForOneInterval(round, committed);
             if (round >= 23) {
                 most = Math.max(most, segmentBytes(directory));
-                for (AcceptorStore store : stage.acceptors.stores.values()) {
+                for (AcceptorStore store : fixture.acceptors.stores.values()) {
                     assertThat(store.transactions()).isZero();
                     // One chunk of bits for each term above the floor.
                     assertThat(store).extracting("acceptor.learned.chunks", MAP).hasSizeLessThanOrEqualTo(2);
@@ -309,29 +312,29 @@ class LeaderSettlementTest {
                     new AcceptorStoreSettings(directory.resolve(replica), replica, 0, SEGMENT_BYTES, 100, 0),
                     null,
                     (reason, cause) -> {});
-            stage.acceptors.stores.put(store.self(), store);
+            fixture.acceptors.stores.put(store.self(), store);
             entries.add(new AcceptorList.Entry(store.self(), "http://127.0.0.1:1/" + replica));
         }
-        stage.acceptors.self = entries.getFirst().id();
-        stage.acceptors.discovered = Optional.of(new AcceptorList(entries));
+        fixture.acceptors.self = entries.getFirst().id();
+        fixture.acceptors.discovered = Optional.of(new AcceptorList(entries));
     }
 
     /** Commits ten transactions and passes the log's state to the acceptors. Every tenth round has a new leader. */
     private void commitForOneInterval(int round, List<TransactionId> committed) {
         if (round % 10 == 9) {
-            stage.lead(stage.log.term + 1);
+            fixture.electNewLeader(fixture.log.term + 1);
         }
         List<TransactionId> ids = Stream.generate(this::commit).limit(10).toList();
         committed.addAll(ids);
         run(1);
         assertThat(ids).extracting(state::read).hasOnlyElementsOfType(TransactionStatus.Finished.class);
-        for (AcceptorId acceptor : stage.acceptors.stores.keySet()) {
-            ids.forEach(id -> stage.acceptors.tell(acceptor, new AcceptorRequest.Learned(id)));
-            stage.acceptors.tell(
+        for (AcceptorId acceptor : fixture.acceptors.stores.keySet()) {
+            ids.forEach(id -> fixture.acceptors.send(acceptor, new AcceptorRequest.Learned(id)));
+            fixture.acceptors.send(
                     acceptor, new AcceptorRequest.Forget(ids.getFirst().incarnation(), state.floor()));
             // The store deletes segments after it has replied, and at least one after each request.
             for (int i = 0; i < 10; i++) {
-                stage.acceptors.tell(acceptor, new AcceptorRequest.ListUnlearned(null, 1));
+                fixture.acceptors.send(acceptor, new AcceptorRequest.ListUnlearned(null, 1));
             }
         }
     }

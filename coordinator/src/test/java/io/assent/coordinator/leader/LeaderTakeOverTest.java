@@ -1,9 +1,9 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.assertLeaderChanged;
-import static io.assent.coordinator.leader.Stage.member;
-import static io.assent.coordinator.leader.Stage.prepared;
-import static io.assent.coordinator.leader.Stage.shown;
+import static io.assent.coordinator.leader.LeaderFixture.assertLeaderChanged;
+import static io.assent.coordinator.leader.LeaderFixture.member;
+import static io.assent.coordinator.leader.LeaderFixture.prepared;
+import static io.assent.coordinator.leader.LeaderFixture.transactionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
@@ -25,119 +25,119 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a new leader does with what it finds (table 1.3 of the rules). */
+/** Tests how a new leader continues or aborts the transactions of its predecessor (table 1.3 of the rules). */
 @Tag("L7")
 @Tag("L9")
 @Tag("1.9")
 class LeaderTakeOverTest {
 
-    /** How long a record waits that nobody waits for. */
-    private static final Duration COMPANY = Duration.ofMillis(20);
+    /** The time for which the leader delays a non-urgent log record in order to batch it. */
+    private static final Duration BATCH_DELAY = Duration.ofMillis(20);
 
-    private final Stage stage = Stage.founded();
+    private final LeaderFixture fixture = LeaderFixture.founded();
 
     private TransactionId enrolled() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, member("a"));
-        stage.pass(COMPANY);
-        stage.applyAll();
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, member("a"));
+        fixture.advanceTime(BATCH_DELAY);
+        fixture.applyAll();
         return id;
     }
 
     @Test
-    void whatIsEnrolledGoesToTheLogWithTheNextRecordOrAfterAMoment() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, member("a"));
-        assertThat(stage.sent()).as("nobody waits for the log").hasSize(1);
-        stage.applyAll();
-        assertThat(stage.log.state.open(id)).isNull();
+    void sendsPrepareImmediatelyAndLogsTheTransactionAfterTheBatchDelay() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, member("a"));
+        assertThat(fixture.takeSentMessages()).as("PREPARE does not wait for the log").hasSize(1);
+        fixture.applyAll();
+        assertThat(fixture.log.state.open(id)).isNull();
 
-        stage.pass(COMPANY);
-        stage.applyAll();
+        fixture.advanceTime(BATCH_DELAY);
+        fixture.applyAll();
 
-        assertThat(stage.log.state.open(id)).isNotNull();
+        assertThat(fixture.log.state.open(id)).isNotNull();
     }
 
     @Test
-    void whatIsCommittedIsToldAgainAtOnce() {
-        var unused = stage.commit(stage.begin(), prepared("a"));
-        stage.applyAll();
+    void aNewLeaderResendsAnUnacknowledgedCommitImmediately() {
+        var unused = fixture.commit(fixture.begin(), prepared("a"));
+        fixture.applyAll();
 
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        assertThat(stage.sent())
+        assertThat(fixture.takeSentMessages())
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Message.Commit.class,
                         commit -> assertThat(commit.term()).isEqualTo(2));
     }
 
-    /** A commit that this leader tells again, while the log has ended and forgotten it by records of the earlier one. */
-    private Message forgottenCommit() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"));
-        stage.applyAll();
-        stage.lead(2);
-        Message commit = stage.sent().getFirst();
-        stage.applyElsewhere(new LogRecord.Acknowledged(id, List.of("a")));
-        stage.applyElsewhere(new LogRecord.Forgotten(Horizon.of(id), new BirthMark(1, Horizon.of(id))));
+    /** Returns a COMMIT that the new leader resends, although the old leader's records have since expired it. */
+    private Message expiredCommit() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"));
+        fixture.applyAll();
+        fixture.electNewLeader(2);
+        Message commit = fixture.takeSentMessages().getFirst();
+        fixture.applyFromOtherLeader(new LogRecord.Acknowledged(id, List.of("a")));
+        fixture.applyFromOtherLeader(new LogRecord.Forgotten(Horizon.of(id), new BirthMark(1, Horizon.of(id))));
         return commit;
     }
 
     @Test
-    void theFirstTransactionOfALeaderIsAboveEveryHorizon() {
-        var unused = stage.abort(stage.begin());
-        stage.pass(Duration.ofHours(1));
-        stage.applyAll();
-        stage.lead(2);
+    void theFirstTransactionOfANewLeaderIsNotTreatedAsExpired() {
+        var unused = fixture.abort(fixture.begin());
+        fixture.advanceTime(Duration.ofHours(1));
+        fixture.applyAll();
+        fixture.electNewLeader(2);
         for (int i = 0; i < 4; i++) {
-            stage.pass(Duration.ofHours(1));
-            stage.applyAll();
+            fixture.advanceTime(Duration.ofHours(1));
+            fixture.applyAll();
         }
-        assertThat(stage.log.state.horizon().term())
-                .as("the old one is forgotten")
+        assertThat(fixture.log.state.horizon().term())
+                .as("the transaction of term 1 has expired")
                 .isEqualTo(1);
 
-        TransactionId first = stage.begin();
+        TransactionId first = fixture.begin();
 
-        assertThat(stage.log.state.horizon().covers(first)).isFalse();
+        assertThat(fixture.log.state.horizon().covers(first)).isFalse();
     }
 
     @Test
-    void l7WhatTheLogHasForgottenIsToldNoMoreWhenItsParticipantSaysExpired() {
-        Message commit = forgottenCommit();
-        assertThat(stage.leader.table().size()).isEqualTo(1);
+    void stopsResendingAnExpiredCommitWhenTheParticipantRepliesExpired_L7() {
+        Message commit = expiredCommit();
+        assertThat(fixture.leader.table().size()).isEqualTo(1);
 
-        stage.reply(commit, new Reply.Expired(commit.transaction(), commit.branch()));
+        fixture.reply(commit, new Reply.Expired(commit.transaction(), commit.branch()));
 
-        assertThat(stage.leader.table().size()).isZero();
-        assertThat(stage.delivery.takenBack).containsExactly(commit);
-        assertThat(stage.ended).last().extracting(Transaction::outcome).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.leader.table().size()).isZero();
+        assertThat(fixture.delivery.withdrawnMessages).containsExactly(commit);
+        assertThat(fixture.ended).last().extracting(Transaction::outcome).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
-    void l7WhatTheLogHasForgottenIsToldNoMoreThoughItsParticipantSaysNothing() {
-        Message commit = forgottenCommit();
+    void stopsResendingAnExpiredCommitEvenIfTheParticipantNeverReplies_L7() {
+        Message commit = expiredCommit();
 
-        stage.pass(Duration.ofMinutes(1));
+        fixture.advanceTime(Duration.ofMinutes(1));
 
-        assertThat(stage.leader.table().size()).isZero();
-        assertThat(stage.delivery.takenBack).containsExactly(commit);
+        assertThat(fixture.leader.table().size()).isZero();
+        assertThat(fixture.delivery.withdrawnMessages).containsExactly(commit);
     }
 
     @Test
-    void l7WhatTheLogHasNotEndedIsOwedWhateverItsParticipantSays() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"));
-        stage.applyAll();
-        Message commit = stage.sent().getFirst();
+    void keepsResendingAnUnfinishedCommitWhenTheParticipantRepliesExpired_L7() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"));
+        fixture.applyAll();
+        Message commit = fixture.takeSentMessages().getFirst();
 
-        stage.reply(commit, new Reply.Expired(id, "a"));
-        stage.pass(Duration.ofMinutes(1));
+        fixture.reply(commit, new Reply.Expired(id, "a"));
+        fixture.advanceTime(Duration.ofMinutes(1));
 
-        assertThat(stage.leader.table().get(id)).isNotNull();
-        assertThat(stage.delivery.takenBack).isEmpty();
-        assertThat(stage.leader.table().entries())
+        assertThat(fixture.leader.table().get(id)).isNotNull();
+        assertThat(fixture.delivery.withdrawnMessages).isEmpty();
+        assertThat(fixture.leader.table().entries())
                 .singleElement()
                 .extracting(entry -> entry.toView().branches().getFirst().lastError())
                 .asString()
@@ -145,119 +145,119 @@ class LeaderTakeOverTest {
     }
 
     @Test
-    void whatIsEnrolledIsAskedAgainOnlyWhenTheClaimIsApplied() {
+    void aNewLeaderResendsPrepareOnlyAfterItsAdoptionRecordIsApplied() {
         TransactionId id = enrolled();
 
-        stage.lead(2);
-        assertThat(stage.log.handedOver).last().isEqualTo(new LogRecord.Adopted(id));
-        assertThat(stage.sent()).isEmpty();
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        assertThat(fixture.log.submitted).last().isEqualTo(new LogRecord.Adopted(id));
+        assertThat(fixture.takeSentMessages()).isEmpty();
+        fixture.applyAll();
 
-        Message prepare = stage.sent().getFirst();
+        Message prepare = fixture.takeSentMessages().getFirst();
         assertThat(prepare).isInstanceOf(Message.Prepare.class);
-        stage.vote(prepare, Vote.YES);
-        stage.applyAll();
-        assertThat(stage.sent()).hasOnlyElementsOfType(Message.Commit.class).hasSize(1);
+        fixture.vote(prepare, Vote.YES);
+        fixture.applyAll();
+        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.Commit.class).hasSize(1);
     }
 
     @Test
-    void whatIsEnrolledAndPastItsDeadlineAborts() {
+    void aNewLeaderAbortsAnUndecidedTransactionAtItsOriginalDeadline() {
         TransactionId id = enrolled();
-        stage.pass(Duration.ofSeconds(29));
-        stage.lead(2);
-        stage.pass(Duration.ofSeconds(1));
+        fixture.advanceTime(Duration.ofSeconds(29));
+        fixture.electNewLeader(2);
+        fixture.advanceTime(Duration.ofSeconds(1));
 
-        stage.applyAll();
+        fixture.applyAll();
 
-        assertThat(stage.log.handedOver).contains(new LogRecord.Aborted(id));
-        assertThat(shown(stage.abort(id)).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(fixture.log.submitted).contains(new LogRecord.Aborted(id));
+        assertThat(transactionOf(fixture.abort(id)).outcome()).isEqualTo(Outcome.ABORTED);
     }
 
     @Test
-    void whatIsEnrolledByAClockThatWasAheadHasItsTimeoutOnceMoreAndNoLonger() {
+    void aNewLeaderWhoseClockIsBehindAbortsAfterOneFullTimeout() {
         TransactionId id = enrolled();
-        stage.pass(Duration.ofMinutes(-10));
-        stage.lead(2);
-        stage.applyAll();
-        stage.pass(Duration.ofSeconds(29));
-        assertThat(stage.log.handedOver).doesNotContain(new LogRecord.Aborted(id));
+        fixture.advanceTime(Duration.ofMinutes(-10));
+        fixture.electNewLeader(2);
+        fixture.applyAll();
+        fixture.advanceTime(Duration.ofSeconds(29));
+        assertThat(fixture.log.submitted).doesNotContain(new LogRecord.Aborted(id));
 
-        stage.pass(Duration.ofSeconds(1));
+        fixture.advanceTime(Duration.ofSeconds(1));
 
-        assertThat(stage.log.handedOver).contains(new LogRecord.Aborted(id));
+        assertThat(fixture.log.submitted).contains(new LogRecord.Aborted(id));
     }
 
     @Test
-    void aRequestForWhatIsBeingAdoptedWaitsForTheClaim() {
+    void aCommitRequestWaitsUntilTheNewLeaderHasAdoptedTheTransaction() {
         TransactionId id = enrolled();
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        CompletableFuture<LeaderAnswer> commit = stage.commit(id, member("a"));
+        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, member("a"));
         assertThat(commit).isNotDone();
-        stage.applyAll();
-        stage.vote(stage.sent().getFirst(), Vote.YES);
-        stage.applyAll();
-        stage.acknowledge(stage.sent().getFirst());
+        fixture.applyAll();
+        fixture.vote(fixture.takeSentMessages().getFirst(), Vote.YES);
+        fixture.applyAll();
+        fixture.acknowledge(fixture.takeSentMessages().getFirst());
 
-        assertThat(shown(commit).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(transactionOf(commit).outcome()).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
-    void aBranchThatEnlistedItselfIsNotForgottenByALaterLeader() {
-        CompletableFuture<LeaderAnswer> begun = stage.askToBegin(
+    void aNewLeaderAbortsACommitThatOmitsAPreviouslyEnlistedBranch() {
+        CompletableFuture<LeaderAnswer> begun = fixture.requestBegin(
                 new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, "key", "digest"));
-        stage.applyAll();
-        TransactionId id = shown(begun).id();
+        fixture.applyAll();
+        TransactionId id = transactionOf(begun).id();
         CompletableFuture<LeaderAnswer> enlisted =
-                stage.enlist(id, Member.of("a", Stage.ENDPOINT).withWork("token", 0));
-        assertThat(enlisted).as("a later leader would not know yet").isNotDone();
-        stage.applyAll();
-        assertThat(shown(enlisted).branches()).hasSize(1);
+                fixture.enlist(id, Member.of("a", LeaderFixture.ENDPOINT).withWork("token", 0));
+        assertThat(enlisted).as("the enlistment is not persisted yet").isNotDone();
+        fixture.applyAll();
+        assertThat(transactionOf(enlisted).branches()).hasSize(1);
 
-        stage.lead(2);
-        CompletableFuture<LeaderAnswer> commit = stage.commit(id, prepared("b"));
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, prepared("b"));
+        fixture.applyAll();
 
-        assertThat(shown(commit).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(transactionOf(commit).outcome()).isEqualTo(Outcome.ABORTED);
     }
 
     @Test
-    void aBranchThatEnlistsItselfAsksAgainWhenTheLeaderRetires() {
-        CompletableFuture<LeaderAnswer> begun = stage.askToBegin(
+    void aPendingEnlistmentFailsWithLeaderChangedWhenTheLeaderStepsDown() {
+        CompletableFuture<LeaderAnswer> begun = fixture.requestBegin(
                 new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, "key", "digest"));
-        stage.applyAll();
+        fixture.applyAll();
         CompletableFuture<LeaderAnswer> enlisted =
-                stage.enlist(shown(begun).id(), Member.of("a", Stage.ENDPOINT).withWork("token", 0));
+                fixture.enlist(transactionOf(begun).id(), Member.of("a", LeaderFixture.ENDPOINT).withWork("token", 0));
 
-        stage.leader.retire();
+        fixture.leader.retire();
 
         assertLeaderChanged(enlisted);
     }
 
     @Test
-    void whatWasOnlyInTheOldLeadersMemoryIsAborted() {
-        TransactionId id = stage.begin();
+    void aNewLeaderAbortsATransactionThatWasNeverLogged() {
+        TransactionId id = fixture.begin();
 
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        Transaction transaction = shown(stage.commit(id, prepared("a")));
+        Transaction transaction = transactionOf(fixture.commit(id, prepared("a")));
         assertThat(transaction.outcome()).isEqualTo(Outcome.ABORTED);
         assertThat(transaction.reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.COORDINATOR_LOST);
     }
 
     @Test
-    void theOnlyMemberOfAOnePhaseCommitIsAskedAndFenced() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(
-                id, new CommitMember("a", Stage.ENDPOINT, null, Member.DEFAULT_PROTOCOLS, true, null, null, null));
-        stage.applyAll();
-        assertThat(stage.sent())
+    void aNewLeaderSendsAFencingInquiryForAnUnfinishedOnePhaseCommit() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(
+                id, new CommitMember("a", LeaderFixture.ENDPOINT, null, Member.DEFAULT_PROTOCOLS, true, null, null, null));
+        fixture.applyAll();
+        assertThat(fixture.takeSentMessages())
                 .hasOnlyElementsOfType(Message.CommitOnePhase.class)
                 .hasSize(1);
 
-        stage.lead(2);
+        fixture.electNewLeader(2);
 
-        assertThat(stage.sent())
+        assertThat(fixture.takeSentMessages())
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Message.Inquire.class,
@@ -265,27 +265,27 @@ class LeaderTakeOverTest {
     }
 
     @Test
-    void g5AnOwnerOfALaterTermDeposesTheWholeTable() {
+    void aLeaderIsDeposedWhenALaterTermHasAdoptedOneOfItsTransactions_G5() {
         TransactionId id = enrolled();
-        CompletableFuture<LeaderAnswer> commit = stage.commit(id, member("a"));
-        List<Message> prepares = stage.sent();
-        // Another leader's claim comes first in the log.
-        stage.log.state.apply(new LogRecord.Adopted(id), 2);
+        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, member("a"));
+        List<Message> prepares = fixture.takeSentMessages();
+        // Another leader's adoption record comes first in the log.
+        fixture.log.state.apply(new LogRecord.Adopted(id), 2);
 
-        stage.vote(prepares.getFirst(), Vote.YES);
-        stage.applyAll();
+        fixture.vote(prepares.getFirst(), Vote.YES);
+        fixture.applyAll();
 
-        assertThat(stage.isDeposed()).isTrue();
-        assertThat(stage.sent()).isEmpty();
-        assertThat(commit).as("nothing is said about it").isNotDone();
-        stage.leader.retire();
+        assertThat(fixture.isDeposed()).isTrue();
+        assertThat(fixture.takeSentMessages()).isEmpty();
+        assertThat(commit).as("a deposed leader reports no outcome").isNotDone();
+        fixture.leader.retire();
         assertLeaderChanged(commit);
     }
 
     @Test
-    void muchIsTakenOverInTurnsSoThatOthersAreServedBetween() {
-        Stage large =
-                Stage.founded(new RuntimeLimits(1_000, 10_000, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO));
+    void aNewLeaderAdoptsManyTransactionsOverSeveralLoopIterations() {
+        LeaderFixture large =
+                LeaderFixture.founded(new RuntimeLimits(1_000, 10_000, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids = IntStream.range(0, 300)
                 .mapToObj(i -> {
                     TransactionId id = large.begin();
@@ -295,11 +295,11 @@ class LeaderTakeOverTest {
                 .toList();
         large.applyAll();
 
-        large.lead(2);
+        large.electNewLeader(2);
 
-        assertThat(large.sent()).hasSizeLessThan(ids.size());
+        assertThat(large.takeSentMessages()).hasSizeLessThan(ids.size());
         assertThat(large.leader.millisUntilNextTask()).isZero();
-        large.turn();
+        large.runIteration();
         assertThat(large.leader.table().size()).isEqualTo(ids.size());
     }
 }

@@ -1,6 +1,6 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.shown;
+import static io.assent.coordinator.leader.LeaderFixture.transactionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.CommitMember;
@@ -15,15 +15,15 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Three-phase commit at a leader: who is answered when, and who is waited for how long. */
+/** Tests when a leader responds in three-phase commit, and how long it waits for branches to pre-commit. */
 @Tag("2")
 class LeaderThreePhaseTest {
 
-    /** For so long a member that does not pre-commit holds the others up. */
-    private static final Duration NOTICE = Duration.ofSeconds(5);
+    /** How long the leader waits for a missing pre-commit before it commits the other members. */
+    private static final Duration PRE_COMMIT_TIMEOUT = Duration.ofSeconds(5);
 
-    private final Stage stage = Stage.founded();
-    private final TransactionId id = stage.begin(Protocol.THREE_PHASE);
+    private final LeaderFixture fixture = LeaderFixture.founded();
+    private final TransactionId id = fixture.begin(Protocol.THREE_PHASE);
 
     private static CommitMember member(String participant) {
         return new CommitMember(
@@ -37,45 +37,45 @@ class LeaderThreePhaseTest {
                 Vote.YES);
     }
 
-    /** Two members that have voted; what is sent next are two messages PRE_COMMIT. */
+    /** Requests a commit and lets both members vote YES, so that the leader sends PRE_COMMIT to both. */
     private CompletableFuture<LeaderAnswer> commit(Group.Await await) {
-        CompletableFuture<LeaderAnswer> answer = stage.commit(id, await, member("a"), member("b"));
-        List<Message> prepares = stage.sent();
+        CompletableFuture<LeaderAnswer> response = fixture.commit(id, await, member("a"), member("b"));
+        List<Message> prepares = fixture.takeSentMessages();
         assertThat(prepares)
                 .as("votes before PREPARE do not count")
                 .hasOnlyElementsOfType(Message.Prepare.class)
                 .hasSize(2);
-        prepares.forEach(prepare -> stage.vote(prepare, Vote.YES));
-        stage.applyAll();
-        return answer;
+        prepares.forEach(prepare -> fixture.vote(prepare, Vote.YES));
+        fixture.applyAll();
+        return response;
     }
 
     @Test
-    void theDecisionIsToldWhenAllHavePreCommitted_V() {
-        CompletableFuture<LeaderAnswer> answer = commit(Group.Await.DECISION);
-        List<Message> preCommits = stage.sent();
+    void returnsTheDecisionOnceAllBranchesHavePreCommitted_V() {
+        CompletableFuture<LeaderAnswer> response = commit(Group.Await.DECISION);
+        List<Message> preCommits = fixture.takeSentMessages();
         assertThat(preCommits).hasOnlyElementsOfType(Message.PreCommit.class).hasSize(2);
 
-        stage.acknowledge(preCommits.get(0));
-        assertThat(answer).isNotDone();
-        assertThat(stage.sent()).isEmpty();
-        stage.acknowledge(preCommits.get(1));
+        fixture.acknowledge(preCommits.get(0));
+        assertThat(response).isNotDone();
+        assertThat(fixture.takeSentMessages()).isEmpty();
+        fixture.acknowledge(preCommits.get(1));
 
-        assertThat(shown(answer).outcome()).isEqualTo(Outcome.COMMITTED);
-        assertThat(stage.sent()).hasOnlyElementsOfType(Message.Commit.class).hasSize(2);
+        assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.Commit.class).hasSize(2);
     }
 
     @Test
-    void whoDoesNotPreCommitHoldsTheOthersUpForFiveSeconds() {
-        CompletableFuture<LeaderAnswer> answer = commit(Group.Await.DECISION);
-        stage.acknowledge(stage.sent().get(0));
+    void commitsTheOtherBranchesAfterWaitingFiveSecondsForAMissingPreCommit() {
+        CompletableFuture<LeaderAnswer> response = commit(Group.Await.DECISION);
+        fixture.acknowledge(fixture.takeSentMessages().get(0));
 
-        stage.pass(NOTICE.minusMillis(1));
-        assertThat(answer).isNotDone();
-        stage.pass(Duration.ofMillis(1));
+        fixture.advanceTime(PRE_COMMIT_TIMEOUT.minusMillis(1));
+        assertThat(response).isNotDone();
+        fixture.advanceTime(Duration.ofMillis(1));
 
-        assertThat(shown(answer).state()).isEqualTo(Transaction.State.COMMITTING);
-        assertThat(stage.sent())
+        assertThat(transactionOf(response).state()).isEqualTo(Transaction.State.COMMITTING);
+        assertThat(fixture.takeSentMessages())
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Message.Commit.class,
@@ -83,11 +83,11 @@ class LeaderThreePhaseTest {
     }
 
     @Test
-    void itIsShownHowFarEachBranchIs() {
+    void reportsTheStateOfEachBranchDuringPreCommit() {
         var unused = commit(Group.Await.COMPLETION);
-        stage.acknowledge(stage.sent().get(0));
+        fixture.acknowledge(fixture.takeSentMessages().get(0));
 
-        Transaction transaction = stage.reader().show(id);
+        Transaction transaction = fixture.reader().show(id);
 
         assertThat(transaction.state()).isEqualTo(Transaction.State.PRE_COMMITTING);
         assertThat(transaction.branches())
@@ -96,40 +96,40 @@ class LeaderThreePhaseTest {
     }
 
     @Test
-    void completionIsToldWhenAllHaveAcknowledgedTheCommit() {
-        CompletableFuture<LeaderAnswer> answer = commit(Group.Await.COMPLETION);
-        stage.sent().forEach(stage::acknowledge);
-        List<Message> commits = stage.sent();
-        stage.acknowledge(commits.get(0));
-        assertThat(answer).isNotDone();
-        stage.acknowledge(commits.get(1));
+    void reportsCompletionOnceAllBranchesHaveAcknowledgedTheCommit() {
+        CompletableFuture<LeaderAnswer> response = commit(Group.Await.COMPLETION);
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
+        List<Message> commits = fixture.takeSentMessages();
+        fixture.acknowledge(commits.get(0));
+        assertThat(response).isNotDone();
+        fixture.acknowledge(commits.get(1));
 
-        assertThat(shown(answer).state()).isEqualTo(Transaction.State.COMMITTED);
+        assertThat(transactionOf(response).state()).isEqualTo(Transaction.State.COMMITTED);
     }
 
     @Test
-    void aNewLeaderWaitsNoLongerForWhoDoesNotPreCommit() {
+    void aNewLeaderAlsoWaitsOnlyFiveSecondsForAMissingPreCommit() {
         var unused = commit(Group.Await.COMPLETION);
-        stage.sent();
-        stage.lead(2);
-        stage.turn();
-        stage.acknowledge(stage.sent().get(0));
-        assertThat(stage.sent()).isEmpty();
+        fixture.takeSentMessages();
+        fixture.electNewLeader(2);
+        fixture.runIteration();
+        fixture.acknowledge(fixture.takeSentMessages().get(0));
+        assertThat(fixture.takeSentMessages()).isEmpty();
 
-        stage.pass(NOTICE);
+        fixture.advanceTime(PRE_COMMIT_TIMEOUT);
 
-        assertThat(stage.sent()).singleElement().isInstanceOf(Message.Commit.class);
+        assertThat(fixture.takeSentMessages()).singleElement().isInstanceOf(Message.Commit.class);
     }
 
     @Test
-    void aNewLeaderLetsAllPreCommitAgain() {
+    void aNewLeaderResendsPreCommitToAllBranches() {
         var unused = commit(Group.Await.COMPLETION);
-        stage.sent().forEach(stage::acknowledge);
-        stage.sent();
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
+        fixture.takeSentMessages();
 
-        stage.lead(2);
-        stage.turn();
+        fixture.electNewLeader(2);
+        fixture.runIteration();
 
-        assertThat(stage.sent()).hasOnlyElementsOfType(Message.PreCommit.class).hasSize(2);
+        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.PreCommit.class).hasSize(2);
     }
 }

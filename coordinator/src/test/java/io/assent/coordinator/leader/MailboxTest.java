@@ -1,6 +1,6 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.assertOverloaded;
+import static io.assent.coordinator.leader.LeaderFixture.assertOverloaded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What waits for the loop is bounded, and new work cannot crowd out what holds locks. */
+/** Tests that the event loop's mailbox is bounded, and that requests that release locks have priority. */
 class MailboxTest {
 
     private final Mailbox mailbox =
@@ -38,7 +38,7 @@ class MailboxTest {
     }
 
     @Test
-    void endingsHavePlacesOfTheirOwnAndComeFirst() {
+    void abortRequestsHaveReservedCapacityAndAreProcessedFirst() {
         List<Request> taken = List.of(barrier(), barrier());
         assertOverloaded(barrier().response());
         Request ending = abort();
@@ -52,7 +52,7 @@ class MailboxTest {
     }
 
     @Test
-    void whatLogAndDeliveryTellIsNeverRefusedAndComesBeforeRequests() {
+    void notificationsAreNeverRejectedAndAreProcessedBeforeRequests() {
         List<Object> drained = new ArrayList<>();
         Request request = barrier();
         for (int i = 0; i < 1_000; i++) {

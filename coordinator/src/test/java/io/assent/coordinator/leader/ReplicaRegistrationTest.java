@@ -10,11 +10,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The log tells which replicas have had data, so that one without is known to have lost them (Q1). */
+/** Tests that the log records which replicas have held data, so that data loss can be detected (rule Q1). */
 @Tag("Q1")
 class ReplicaRegistrationTest {
 
-    private final Stage.ScriptedLog log = new Stage.ScriptedLog();
+    private final LeaderFixture.ScriptedLog log = new LeaderFixture.ScriptedLog();
     private final ReplicaRegistration registration = new ReplicaRegistration(0);
 
     private static Replica replica(String id, Long lastIndex) {
@@ -28,7 +28,7 @@ class ReplicaRegistrationTest {
     }
 
     @Test
-    void whoHasAcknowledgedAnEntryIsWrittenDownOnce() {
+    void registersAReplicaOnceAfterItAcknowledgesALogEntry() {
         log.replicas =
                 List.of(replica("n1", 5L), replica("n2", -1L), new Replica("n3", null, Role.UNKNOWN, null, null));
         assertThat(due(0)).isEmpty();
@@ -42,7 +42,7 @@ class ReplicaRegistrationTest {
     }
 
     @Test
-    void aReplicaThatCameForALostOneIsAddedAndTheLostOneStays() {
+    void registersAReplacementReplicaAndKeepsTheLostReplicaRegistered() {
         log.replicas = List.of(replica("n1", 5L), replica("n2", 5L));
         assertThat(due(1_000)).isPresent();
 
@@ -52,7 +52,7 @@ class ReplicaRegistrationTest {
     }
 
     @Test
-    void aReplicaAloneHasNobodyWhoCouldTellIt() {
+    void doesNotRegisterASingleReplicaUntilTheGroupGrows() {
         log.replicas = List.of(replica("n1", 5L));
 
         assertThat(due(1_000)).isEmpty();

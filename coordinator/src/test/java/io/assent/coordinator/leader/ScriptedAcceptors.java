@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 
-/** Three acceptors, n1 to n3, of which the first one is the leader's own: real ones, in memory, that answer at once. */
+/** Provides three in-memory acceptors, n1 to n3, that reply immediately. The leader's own acceptor is n1. */
 final class ScriptedAcceptors implements Acceptors {
 
     static final AcceptorList THREE = list(1, 2, 3);
@@ -26,8 +26,8 @@ final class ScriptedAcceptors implements Acceptors {
     /** Acceptors with files, which a test may list in place of the three in memory. */
     final Map<AcceptorId, AcceptorStore> stores = new HashMap<>();
 
-    final List<AcceptorRequest> asked = new ArrayList<>();
-    final List<AcceptorId> silent = new ArrayList<>();
+    final List<AcceptorRequest> requests = new ArrayList<>();
+    final List<AcceptorId> unresponsive = new ArrayList<>();
     AcceptorId self = id(1);
     Optional<AcceptorList> discovered = Optional.of(THREE);
 
@@ -53,8 +53,8 @@ final class ScriptedAcceptors implements Acceptors {
         return THREE.acceptors().get(number - 1).id();
     }
 
-    /** What one of them says; it is done, and applied, whoever asks. */
-    AcceptorReply tell(AcceptorId to, AcceptorRequest request) {
+    /** Sends a request directly to an acceptor, even an unresponsive one, and returns its reply. */
+    AcceptorReply send(AcceptorId to, AcceptorRequest request) {
         if (stores.containsKey(to)) {
             return stores.get(to).submit(request).join();
         }
@@ -82,14 +82,14 @@ final class ScriptedAcceptors implements Acceptors {
 
     @Override
     public CompletableFuture<AcceptorReply> ask(AcceptorList.Entry to, AcceptorRequest request) {
-        asked.add(request);
-        return silent.contains(to.id())
+        requests.add(request);
+        return unresponsive.contains(to.id())
                 ? CompletableFuture.failedFuture(new CompletionException(new IllegalStateException("silent")))
-                : CompletableFuture.completedFuture(tell(to.id(), request));
+                : CompletableFuture.completedFuture(send(to.id(), request));
     }
 
     @Override
-    public void listen(BiConsumer<AcceptorId, AcceptorReply.VotesAccepted> told) {
-        listener = told;
+    public void listen(BiConsumer<AcceptorId, AcceptorReply.VotesAccepted> newListener) {
+        listener = newListener;
     }
 }

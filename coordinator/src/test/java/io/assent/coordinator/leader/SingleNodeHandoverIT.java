@@ -19,7 +19,7 @@ import org.springframework.http.MediaType;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.web.client.RestClient;
 
-/** Tests the planned changes of term on a node that has nobody to hand over to. */
+/** Tests planned changes of term on a single node, which has no follower to transfer leadership to. */
 @SystemTest
 class SingleNodeHandoverIT {
 
@@ -35,7 +35,7 @@ class SingleNodeHandoverIT {
     private RestClient http;
 
     @Test
-    void anOpenTransactionSurvivesTheRenewalOfTheSequenceAndARestart() {
+    void openTransactionsSurviveAnIdSequenceRolloverAndARestart() {
         start();
         TransactionId first = begin();
         TransactionId second = begin();

@@ -18,7 +18,7 @@ import io.assent.protocol.twophase.TwoPhaseCoordinator;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Measures what the timeline of a two-phase commit with two branches costs its leader, without the protocol itself. */
+/** Measures the time that a leader spends recording the timeline of a two-phase commit with two branches. */
 final class TimelineCost {
 
     private static final int TRANSACTIONS = 1_000_000;
@@ -35,7 +35,7 @@ final class TimelineCost {
             long began = System.nanoTime();
             int bytes = 0;
             for (int i = 0; i < TRANSACTIONS; i++) {
-                bytes += cost.noteAll(i).hashCode() & 1;
+                bytes += cost.recordAll(i).hashCode() & 1;
             }
             System.out.printf(
                     "%d ns for the %d steps of a transaction (%d)%n",
@@ -43,7 +43,7 @@ final class TimelineCost {
         }
     }
 
-    private CompactTimeline noteAll(long now) {
+    private CompactTimeline recordAll(long now) {
         CompactTimeline timeline = new CompactTimeline();
         timeline.add(now, Timeline.Type.BEGUN, null, null);
         for (int i = 0; i < steps.size(); i++) {

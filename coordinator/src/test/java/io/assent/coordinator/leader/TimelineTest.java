@@ -1,7 +1,7 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.Stage.member;
-import static io.assent.coordinator.leader.Stage.prepared;
+import static io.assent.coordinator.leader.LeaderFixture.member;
+import static io.assent.coordinator.leader.LeaderFixture.prepared;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.CommitMember;
@@ -20,17 +20,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A leader notes what happens to a transaction, whatever protocol it runs. */
+/** Tests the events that a leader records in the timeline of a transaction. */
 class TimelineTest {
 
-    private final Stage stage = Stage.founded();
+    private final LeaderFixture fixture = LeaderFixture.founded();
 
     private Timeline timeline(TransactionId id) {
-        return stage.reader().timeline(id);
+        return fixture.reader().timeline(id);
     }
 
-    /** What is noted, one word after the other. */
-    private List<String> noted(TransactionId id) {
+    /** Returns each event as its type, branch and detail, separated by spaces. */
+    private List<String> events(TransactionId id) {
         return timeline(id).events().stream()
                 .map(event -> Stream.of(event.type().name(), event.branch(), event.detail())
                         .filter(Objects::nonNull)
@@ -39,27 +39,27 @@ class TimelineTest {
     }
 
     private void end() {
-        stage.applyAll();
-        stage.pass(Duration.ofMillis(20)); // Nobody waits for the acknowledgement, so it looks for company.
-        stage.applyAll();
-        assertThat(stage.leader.table().size()).isZero();
+        fixture.applyAll();
+        fixture.advanceTime(Duration.ofMillis(20)); // The acknowledgement is logged after the batch delay.
+        fixture.applyAll();
+        assertThat(fixture.leader.table().size()).isZero();
     }
 
     @Test
-    void itTellsEachStepOfACommitWithItsTime() {
-        TransactionId id = stage.begin();
-        long begun = stage.now();
-        stage.pass(Duration.ofSeconds(3));
-        var unused = stage.enlist(id, Member.of("a", Stage.ENDPOINT));
-        stage.applyAll();
-        unused = stage.commit(id, member("a"), member("b"));
-        stage.applyAll();
-        stage.sent().forEach(prepare -> stage.vote(prepare, Vote.YES));
-        stage.applyAll();
-        stage.sent().forEach(stage::acknowledge);
+    void recordsEachStepOfACommitWithItsTime() {
+        TransactionId id = fixture.begin();
+        long begun = fixture.now();
+        fixture.advanceTime(Duration.ofSeconds(3));
+        var unused = fixture.enlist(id, Member.of("a", LeaderFixture.ENDPOINT));
+        fixture.applyAll();
+        unused = fixture.commit(id, member("a"), member("b"));
+        fixture.applyAll();
+        fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
+        fixture.applyAll();
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
         end();
 
-        assertThat(noted(id))
+        assertThat(events(id))
                 .containsExactly(
                         "BEGUN",
                         "ENLISTED a",
@@ -77,18 +77,18 @@ class TimelineTest {
     }
 
     @Test
-    void whoeverListensHearsEachStepOnce() {
-        TransactionId before = stage.begin();
-        stage.live.heard = true;
-        TransactionId id = stage.begin();
-        assertThat(stage.live.types).containsExactly(Timeline.Type.BEGUN);
-        stage.live.types.clear();
-        var unused = stage.commit(id, prepared("a"));
-        stage.applyAll();
-        stage.sent().forEach(stage::acknowledge);
+    void publishesEachEventOnceToALiveSubscriber() {
+        TransactionId before = fixture.begin();
+        fixture.live.subscribed = true;
+        TransactionId id = fixture.begin();
+        assertThat(fixture.live.types).containsExactly(Timeline.Type.BEGUN);
+        fixture.live.types.clear();
+        var unused = fixture.commit(id, prepared("a"));
+        fixture.applyAll();
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
         end(before);
 
-        assertThat(stage.live.types)
+        assertThat(fixture.live.types)
                 .containsExactly(
                         Timeline.Type.ENLISTED,
                         Timeline.Type.COMMIT_ASKED,
@@ -97,34 +97,34 @@ class TimelineTest {
                         Timeline.Type.ACKNOWLEDGED);
     }
 
-    /** Ends all but this one. */
+    /** Applies all records and asserts that only the given transaction is still open. */
     private void end(TransactionId remaining) {
-        stage.applyAll();
-        stage.pass(Duration.ofMillis(20));
-        stage.applyAll();
-        assertThat(stage.leader.table().contains(remaining)).isTrue();
-        assertThat(stage.leader.table().size()).isEqualTo(1);
+        fixture.applyAll();
+        fixture.advanceTime(Duration.ofMillis(20));
+        fixture.applyAll();
+        assertThat(fixture.leader.table().contains(remaining)).isTrue();
+        assertThat(fixture.leader.table().size()).isEqualTo(1);
     }
 
     @Test
-    void votesThatAreHandedOverNeedNoPrepare() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"));
+    void recordsNoPrepareForAVoteIncludedInTheCommitRequest() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"));
 
-        assertThat(noted(id)).containsExactly("BEGUN", "ENLISTED a", "COMMIT_ASKED", "VOTED a YES");
+        assertThat(events(id)).containsExactly("BEGUN", "ENLISTED a", "COMMIT_ASKED", "VOTED a YES");
     }
 
     @Test
-    void theOnlyBranchVotesByItsOutcome() {
-        TransactionId id = stage.begin();
-        Member sole = Member.of("a", Stage.ENDPOINT);
-        var unused = stage.commit(
+    void recordsTheOutcomeOfAOnePhaseCommitAsAVote() {
+        TransactionId id = fixture.begin();
+        Member sole = Member.of("a", LeaderFixture.ENDPOINT);
+        var unused = fixture.commit(
                 id, CommitMember.of(new Member("a", sole.endpoint(), null, sole.protocols(), true, null, null, null)));
-        stage.applyAll();
-        stage.reply(stage.sent().getFirst(), new Reply.OutcomeReported(id, "a", Outcome.COMMITTED));
+        fixture.applyAll();
+        fixture.reply(fixture.takeSentMessages().getFirst(), new Reply.OutcomeReported(id, "a", Outcome.COMMITTED));
         end();
 
-        assertThat(noted(id))
+        assertThat(events(id))
                 .containsExactly(
                         "BEGUN",
                         "ENLISTED a",
@@ -135,33 +135,33 @@ class TimelineTest {
     }
 
     @Test
-    void anAbortSaysWhyAndNamesNobodyWhoTookNoPart() {
-        TransactionId refused = stage.begin();
-        var unused = stage.commit(refused, member("a"));
-        stage.applyAll();
-        stage.reply(stage.sent().getFirst(), new Reply.Voted(refused, "a", Vote.NO, "no funds"));
-        stage.applyAll();
-        TransactionId given = stage.begin();
-        unused = stage.abort(given, member("b"));
+    void recordsTheAbortReasonAndOmitsBranchesThatNeverEnlisted() {
+        TransactionId refused = fixture.begin();
+        var unused = fixture.commit(refused, member("a"));
+        fixture.applyAll();
+        fixture.reply(fixture.takeSentMessages().getFirst(), new Reply.Voted(refused, "a", Vote.NO, "no funds"));
+        fixture.applyAll();
+        TransactionId aborted = fixture.begin();
+        unused = fixture.abort(aborted, member("b"));
 
-        assertThat(noted(refused)).endsWith("VOTED a NO", "ABORTED a VOTE_NO: no funds");
-        assertThat(noted(given)).containsExactly("BEGUN", "ABORTED INITIATOR");
+        assertThat(events(refused)).endsWith("VOTED a NO", "ABORTED a VOTE_NO: no funds");
+        assertThat(events(aborted)).containsExactly("BEGUN", "ABORTED INITIATOR");
     }
 
     @Test
-    void triesInVainAreOneEventUntilTheBranchAnswers() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"), prepared("b"));
-        stage.applyAll();
-        List<Message> commits = stage.sent();
+    void collapsesFailedAttemptsIntoOneRetryEventPerBranch() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"), prepared("b"));
+        fixture.applyAll();
+        List<Message> commits = fixture.takeSentMessages();
         for (int tries = 1; tries <= 200; tries++) {
-            stage.delivery.listener().failed(commits.getFirst(), "refused (" + tries + " tries)");
-            stage.delivery.listener().failed(commits.getLast(), "refused (" + tries + " tries)");
-            stage.turn();
+            fixture.delivery.listener().failed(commits.getFirst(), "refused (" + tries + " tries)");
+            fixture.delivery.listener().failed(commits.getLast(), "refused (" + tries + " tries)");
+            fixture.runIteration();
         }
-        stage.acknowledge(commits.getFirst());
+        fixture.acknowledge(commits.getFirst());
 
-        assertThat(noted(id))
+        assertThat(events(id))
                 .endsWith(
                         "DECIDED COMMITTED",
                         "RETRIED a refused (200 tries)",
@@ -170,20 +170,20 @@ class TimelineTest {
     }
 
     @Test
-    void whatAParticipantAndAnOperatorDidIsTold() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, prepared("a"), prepared("b"));
-        stage.applyAll();
-        Message commit = stage.sent().getFirst();
-        stage.reply(commit, new Reply.Heuristic(id, "a", HeuristicKind.ROLLBACK));
-        stage.applyAll();
-        unused = stage.resolve(id, "b", Outcome.COMMITTED);
-        assertThat(noted(id)).doesNotContain("RESOLVED b COMMITTED by anna: seen\nin \"db\"");
+    void recordsHeuristicOutcomesAndOperatorResolutions() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, prepared("a"), prepared("b"));
+        fixture.applyAll();
+        Message commit = fixture.takeSentMessages().getFirst();
+        fixture.reply(commit, new Reply.Heuristic(id, "a", HeuristicKind.ROLLBACK));
+        fixture.applyAll();
+        unused = fixture.resolve(id, "b", Outcome.COMMITTED);
+        assertThat(events(id)).doesNotContain("RESOLVED b COMMITTED by anna: seen\nin \"db\"");
         end();
-        unused = stage.resolve(id, "a", Outcome.COMMITTED);
-        stage.applyAll();
+        unused = fixture.resolve(id, "a", Outcome.COMMITTED);
+        fixture.applyAll();
 
-        assertThat(noted(id))
+        assertThat(events(id))
                 .endsWith(
                         "HEURISTIC a ROLLBACK",
                         "RESOLVED b COMMITTED by anna: seen\nin \"db\"",
@@ -191,35 +191,35 @@ class TimelineTest {
     }
 
     @Test
-    void aLaterLeaderSaysThatSomethingMayBeMissing() {
-        TransactionId id = stage.begin();
-        var unused = stage.commit(id, member("a"));
-        stage.pass(Duration.ofMillis(20)); // Nobody waits for the record that it is being prepared.
-        stage.applyAll();
+    void marksTheTimelineAsIncompleteAfterALeaderChange() {
+        TransactionId id = fixture.begin();
+        var unused = fixture.commit(id, member("a"));
+        fixture.advanceTime(Duration.ofMillis(20)); // The transaction is logged after the batch delay.
+        fixture.applyAll();
 
-        stage.lead(2);
-        stage.applyAll();
+        fixture.electNewLeader(2);
+        fixture.applyAll();
 
-        assertThat(noted(id)).containsExactly("ADOPTED ENROLLED", "PREPARE_SENT a");
+        assertThat(events(id)).containsExactly("ADOPTED ENROLLED", "PREPARE_SENT a");
         assertThat(timeline(id).complete()).isFalse();
     }
 
     @Test
-    void threePhaseCommitTellsWhoHasPreCommitted() {
-        TransactionId id = stage.begin(Protocol.THREE_PHASE);
-        Member speaks = new Member("a", Stage.ENDPOINT, null, List.of(Protocol.THREE_PHASE), false, null, null, null);
-        var unused = stage.commit(id, CommitMember.of(speaks));
-        stage.applyAll();
-        stage.vote(stage.sent().getFirst(), Vote.YES);
-        stage.applyAll();
-        stage.acknowledge(stage.sent().getFirst());
-        stage.acknowledge(stage.sent().getFirst());
+    void recordsThePreCommitOfABranchInThreePhaseCommit() {
+        TransactionId id = fixture.begin(Protocol.THREE_PHASE);
+        Member threePhaseMember = new Member("a", LeaderFixture.ENDPOINT, null, List.of(Protocol.THREE_PHASE), false, null, null, null);
+        var unused = fixture.commit(id, CommitMember.of(threePhaseMember));
+        fixture.applyAll();
+        fixture.vote(fixture.takeSentMessages().getFirst(), Vote.YES);
+        fixture.applyAll();
+        fixture.acknowledge(fixture.takeSentMessages().getFirst());
+        fixture.acknowledge(fixture.takeSentMessages().getFirst());
 
-        assertThat(noted(id)).endsWith("VOTED a YES", "DECIDED COMMITTED", "PRE_COMMITTED a", "ACKNOWLEDGED a");
+        assertThat(events(id)).endsWith("VOTED a YES", "DECIDED COMMITTED", "PRE_COMMITTED a", "ACKNOWLEDGED a");
     }
 
     @Test
-    void aTimelineHasALimitAndSaysWhenItIsReached() {
+    void marksTheTimelineAsIncompleteAtItsSizeLimit() {
         CompactTimeline timeline = new CompactTimeline();
         timeline.add(1, Timeline.Type.BEGUN, null, null);
         while (timeline.read().complete()) {

@@ -57,7 +57,7 @@ class StatusLoggerTest {
     }
 
     @Test
-    void aStartingNodeSaysWhatItIsWaitingFor() {
+    void aStartingNodeLogsWhyItIsNotReady() {
         assertThat(check(2 * StatusLogger.PATIENCE, null, false, Role.UNKNOWN))
                 .hasSize(2)
                 .allMatch(line -> line.matches("INFO Not ready yet. Waiting for a leader.*nodes=\\[n1, n2]"));

@@ -1,10 +1,10 @@
 package io.assent.coordinator.search;
 
-import static io.assent.coordinator.search.Samples.NOW;
-import static io.assent.coordinator.search.Samples.URL;
-import static io.assent.coordinator.search.Samples.branch;
-import static io.assent.coordinator.search.Samples.transaction;
-import static io.assent.coordinator.search.Samples.waiting;
+import static io.assent.coordinator.search.SampleTransactions.NOW;
+import static io.assent.coordinator.search.SampleTransactions.URL;
+import static io.assent.coordinator.search.SampleTransactions.branch;
+import static io.assent.coordinator.search.SampleTransactions.transaction;
+import static io.assent.coordinator.search.SampleTransactions.waiting;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Log;
@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Who needs somebody is told why and what to do; who only takes its time is left alone. */
+/** Tests which transactions are flagged for an operator's attention, and with which cause and remedy. */
 class AttentionRulesTest {
 
     private static final String REFUSED = "Its endpoint " + URL + " refused the connection (12 tries).";
@@ -36,7 +36,7 @@ class AttentionRulesTest {
         return new Log.Replica(node, node + "_1", role, null, null);
     }
 
-    private static final AttentionRules WELL = rules(Map.of(), Role.FOLLOWER, Role.FOLLOWER);
+    private static final AttentionRules HEALTHY = rules(Map.of(), Role.FOLLOWER, Role.FOLLOWER);
     private static final AttentionRules REFUSING = rules(Map.of(URL, REFUSED), Role.FOLLOWER, Role.FOLLOWER);
 
     private static Transaction preparing() {
@@ -48,7 +48,7 @@ class AttentionRulesTest {
     }
 
     @Test
-    void whatIsAtWorkOrOverNeedsNobodyHoweverOldItIs() {
+    void neverFlagsATransactionThatIsNotWaitingRegardlessOfItsAge() {
         for (State state : List.of(State.ACTIVE, State.ABORTING, State.COMMITTED, State.ABORTED)) {
             Transaction transaction = transaction(state, branch("b", null, "Its endpoint was slow once."));
             assertThat(REFUSING.of(waiting(transaction, Waits.NOBODY, 86_400_000)))
@@ -58,7 +58,7 @@ class AttentionRulesTest {
     }
 
     @Test
-    void aMissingVoteNamesTheBranchAndWhatItsEndpointDid() {
+    void flagsAMissingVoteAfterFiveSecondsWithTheBranchAndTheEndpointError() {
         assertThat(REFUSING.of(waiting(preparing(), Waits.VOTES, 4_999))).isNull();
 
         Attention attention = REFUSING.of(waiting(preparing(), Waits.VOTES, 5_000));
@@ -72,7 +72,7 @@ class AttentionRulesTest {
     }
 
     @Test
-    void aMissingAcknowledgementSaysThatItGoesOnByItself() {
+    void flagsAMissingAcknowledgementAndExplainsThatRetriesContinue() {
         Attention attention = REFUSING.of(waiting(committing(), Waits.ACKNOWLEDGEMENTS, 5_000));
 
         assertThat(attention).isNotNull();
@@ -82,21 +82,21 @@ class AttentionRulesTest {
     }
 
     @Test
-    void anErrorOfTheBranchCountsWhereNothingIsWrongWithTheEndpointNow() {
+    void reportsTheLastBranchErrorWhenTheEndpointIsHealthy() {
         Transaction transaction = transaction(State.COMMITTING, branch("b", Vote.YES, "It said nonsense."));
 
-        Attention attention = WELL.of(waiting(transaction, Waits.ACKNOWLEDGEMENTS, 5_000));
+        Attention attention = HEALTHY.of(waiting(transaction, Waits.ACKNOWLEDGEMENTS, 5_000));
 
         assertThat(attention).isNotNull();
         assertThat(attention.message()).endsWith("It said nonsense.");
     }
 
     @Test
-    void whoIsMerelySlowHasLonger() {
-        assertThat(WELL.of(waiting(committing(), Waits.ACKNOWLEDGEMENTS, 29_999)))
+    void flagsASlowBranchWithoutErrorsOnlyAfter30SecondsOrTheDeadline() {
+        assertThat(HEALTHY.of(waiting(committing(), Waits.ACKNOWLEDGEMENTS, 29_999)))
                 .isNull();
-        Attention committed = WELL.of(waiting(committing(), Waits.ACKNOWLEDGEMENTS, 30_000));
-        assertThat(WELL.of(waiting(preparing(), Waits.OUTCOME, 50_000))).isNull();
+        Attention committed = HEALTHY.of(waiting(committing(), Waits.ACKNOWLEDGEMENTS, 30_000));
+        assertThat(HEALTHY.of(waiting(preparing(), Waits.OUTCOME, 50_000))).isNull();
         AttentionRules afterItsDeadline = new AttentionRules(NOW + 30_001, Map.of(), List.of(), Set.of());
         Attention undecided = afterItsDeadline.of(waiting(preparing(), Waits.OUTCOME, 50_000));
 
@@ -105,18 +105,18 @@ class AttentionRulesTest {
     }
 
     @Test
-    void whoHasForgottenWhatIsNotFinishedIsToldAtOnce() {
+    void immediatelyFlagsAParticipantThatForgotAnUnfinishedTransaction() {
         String forgotten = "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
         Situation committed =
                 waiting(transaction(State.COMMITTING, branch("b", Vote.YES, forgotten)), Waits.ACKNOWLEDGEMENTS, 1);
         Situation undecided = waiting(transaction(State.PREPARING, branch("b", null, forgotten)), Waits.VOTES, 1);
 
-        assertThat(WELL.of(committed)).extracting(Attention::code).isEqualTo(Code.FORGOTTEN_BY_PARTICIPANT);
-        assertThat(WELL.of(undecided)).extracting(Attention::code).isEqualTo(Code.EXPIRED);
+        assertThat(HEALTHY.of(committed)).extracting(Attention::code).isEqualTo(Code.FORGOTTEN_BY_PARTICIPANT);
+        assertThat(HEALTHY.of(undecided)).extracting(Attention::code).isEqualTo(Code.EXPIRED);
     }
 
     @Test
-    void aHeuristicOutcomeSaysWhatTheParticipantDidAgainstWhat() {
+    void flagsAHeuristicOutcomeWithTheBranchResultAndTheDecision() {
         Situation situation = new Situation(
                 transaction(State.COMMITTED),
                 Waits.NOBODY,
@@ -124,7 +124,7 @@ class AttentionRulesTest {
                 List.of(),
                 List.of(new HeuristicOutcome("b", HeuristicKind.ROLLBACK, false)));
 
-        Attention attention = WELL.of(situation);
+        Attention attention = HEALTHY.of(situation);
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.HEURISTIC);
@@ -133,10 +133,10 @@ class AttentionRulesTest {
     }
 
     @Test
-    void aLogWithoutAMajorityNamesTheNodesThatAreAway() {
+    void flagsALostQuorumAndNamesTheUnreachableNodes() {
         Situation situation = waiting(preparing(), Waits.LOG, 5_000);
 
-        assertThat(WELL.of(situation)).isNull();
+        assertThat(HEALTHY.of(situation)).isNull();
         assertThat(rules(Map.of(), Role.FOLLOWER, Role.UNKNOWN).of(situation)).isNull();
         Attention attention = rules(Map.of(), Role.UNKNOWN, Role.UNKNOWN).of(situation);
 
@@ -146,8 +146,8 @@ class AttentionRulesTest {
     }
 
     @Test
-    void aGroupWithoutALeaderNamesTheNodesThatDidNotAnswer() {
-        Attention attention = WELL.of(new Situation(preparing(), Waits.LEADER, 0, List.of(), List.of()));
+    void flagsAMissingLeaderAndNamesTheUnreachableNodes() {
+        Attention attention = HEALTHY.of(new Situation(preparing(), Waits.LEADER, 0, List.of(), List.of()));
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.NO_QUORUM);
@@ -155,11 +155,11 @@ class AttentionRulesTest {
     }
 
     @Test
-    void acceptorsThatDoNotAnswerAreNamedByTheirNodes() {
+    void flagsUnresponsiveAcceptorsAndNamesTheirNodes() {
         Situation situation =
                 new Situation(preparing(), Waits.ACCEPTORS, NOW - 5_000, List.of("n2_1", "n3_1"), List.of());
 
-        Attention attention = WELL.of(situation);
+        Attention attention = HEALTHY.of(situation);
 
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.WAITS_FOR_ACCEPTORS);

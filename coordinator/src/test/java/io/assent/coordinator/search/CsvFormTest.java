@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a search found, in a form that a spreadsheet shows and does not run. */
+/** Tests that search results are exported as CSV in which a spreadsheet evaluates no formula. */
 class CsvFormTest {
 
     private static String nameAsCell(String name) {
-        Transaction sample = Samples.transaction(Transaction.State.COMMITTED);
+        Transaction sample = SampleTransactions.transaction(Transaction.State.COMMITTED);
         Transaction named = new Transaction(
                 sample.id(),
                 sample.state(),
@@ -39,7 +39,7 @@ class CsvFormTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"=1+1", "+1", "-1", "@SUM(A1)", "\tx", " =1+1", "＝1+1", "＋1", "－1", "＠SUM(A1)"})
-    void aTextThatLooksLikeAFormulaStaysText(String name) {
+    void prefixesAValueThatLooksLikeAFormulaWithAnApostrophe(String name) {
         assertThat(nameAsCell(name)).isEqualTo("'" + name);
     }
 
@@ -59,12 +59,12 @@ class CsvFormTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a-b", "a=b", "a; b", "a;", "anna@example.org"})
-    void leavesOtherTextUnchanged(String name) {
+    void leavesTextWithoutAFormulaUnchanged(String name) {
         assertThat(nameAsCell(name)).isEqualTo(name);
     }
 
     @Test
-    void whatSeparatesCellsIsQuoted() {
+    void quotesValuesThatContainCommasQuotesOrLineBreaks() {
         assertThat(nameAsCell("a,b")).isEqualTo("\"a,b\"");
         assertThat(nameAsCell("say \"b\"\nc")).isEqualTo("\"say \"\"b\"\"\nc\"");
         assertThat(nameAsCell("=\"a\"")).isEqualTo("\"'=\"\"a\"\"\"");
@@ -72,7 +72,7 @@ class CsvFormTest {
     }
 
     @Test
-    void aTableThatIsNotWholeSaysSo() {
+    void appendsNoticesWhenNodesAreMissingOrMoreResultsExist() {
         String table = CsvForm.of(
                 new TransactionsView(List.of(), "1-x", List.of(new MissingNodeView("n2", "It answered 404."))));
 

@@ -11,13 +11,13 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Page by page everything comes once, newest first, in whatever order it is looked through. */
+/** Tests that paging returns each result once, newest first, regardless of the order of the input. */
 class NewestResultsTest {
 
-    /** Two in each millisecond. */
+    /** Returns ascending positions, two for each millisecond. */
     private static List<Position> positions(int count) {
         return LongStream.range(0, count)
-                .mapToObj(number -> new Position(1_000 + number / 2, Samples.id(number)))
+                .mapToObj(number -> new Position(1_000 + number / 2, SampleTransactions.id(number)))
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
@@ -46,7 +46,7 @@ class NewestResultsTest {
     }
 
     @Test
-    void whatCannotBeAmongThemIsNotLookedAt() {
+    void doesNotLoadResultsThatAreTooOldForThePage() {
         AtomicInteger looks = new AtomicInteger();
         NewestResults<Position> newest = new NewestResults<>(10, null);
 

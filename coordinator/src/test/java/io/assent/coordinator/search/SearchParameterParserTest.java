@@ -1,8 +1,8 @@
 package io.assent.coordinator.search;
 
-import static io.assent.coordinator.search.Samples.NOW;
-import static io.assent.coordinator.search.Samples.branch;
-import static io.assent.coordinator.search.Samples.transaction;
+import static io.assent.coordinator.search.SampleTransactions.NOW;
+import static io.assent.coordinator.search.SampleTransactions.branch;
+import static io.assent.coordinator.search.SampleTransactions.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,13 +20,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each filter takes what it says and nothing else, and a wrong one is refused with what it may be. */
+/** Tests that query parameters are parsed into search filters, and that invalid values are rejected. */
 class SearchParameterParserTest {
 
     private static final Transaction COMMITTING = transaction(State.COMMITTING, branch("bank-a", null, null));
     private static final Attention SLOW = new Attention(Code.SLOW, 0, null, "", "");
 
-    /** Parameters as they stand in a URL, not encoded. */
+    /** Parses a query string that is not URL-encoded. */
     private static SearchCriteria read(String query) {
         Map<String, String[]> parameters = new LinkedHashMap<>();
         for (String part : query.split("&", -1)) {
@@ -47,7 +47,7 @@ class SearchParameterParserTest {
         Listed listed = new Listed(
                 COMMITTING.id(),
                 COMMITTING.createdAt(),
-                () -> Samples.waiting(COMMITTING, Situation.Waits.ACKNOWLEDGEMENTS, 1));
+                () -> SampleTransactions.waiting(COMMITTING, Situation.Waits.ACKNOWLEDGEMENTS, 1));
         return terms.mayMatch(listed, NOW) && terms.match(COMMITTING) && terms.match(SLOW);
     }
 
@@ -74,7 +74,7 @@ class SearchParameterParserTest {
                 "attention=slow",
                 "state=COMMITTING&participant=bank-a&olderThan=PT30S&limit=500&cursor="
             })
-    void takesWhatMatches(String query) {
+    void includesATransactionThatMatchesAllFilters(String query) {
         assertThat(finds(query)).isTrue();
     }
 
@@ -98,7 +98,7 @@ class SearchParameterParserTest {
                 "state=pre-committing",
                 "attention=waits-for-vote"
             })
-    void leavesOutWhatDoesNot(String query) {
+    void excludesATransactionThatFailsAnyFilter(String query) {
         assertThat(finds(query)).isFalse();
     }
 
@@ -123,12 +123,12 @@ class SearchParameterParserTest {
                 "name=a&name=b | name is specified 2 times, but is allowed only once",
                 "particpant=bank-a | particpant is not a supported filter; use one of state, outcome,"
             })
-    void refusesWhatIsWrongAndSaysWhatItMayBe(String query, String message) {
+    void rejectsAnInvalidParameterAndDescribesTheValidValues(String query, String message) {
         assertThatThrownBy(() -> read(query)).hasMessageStartingWith("The field \"" + message.replaceFirst(" ", "\" "));
     }
 
     @Test
-    void aCursorIsReadAsItWasWritten() {
+    void parsesTheCursorAndTheLimitAndDefaultsTheLimitTo50() {
         Position position = new Position(NOW, COMMITTING.id());
 
         assertThat(read("cursor=" + position).after()).isEqualTo(position);

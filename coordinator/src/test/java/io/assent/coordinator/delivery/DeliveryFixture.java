@@ -26,8 +26,11 @@ import org.springframework.boot.context.properties.source.MapConfigurationProper
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
 
-/** Endpoint queues with real HTTP, made by the same configuration as in a node, and what surrounds them. */
-final class Station implements AutoCloseable {
+/**
+ * Runs endpoint queues over real HTTP, built by the same configuration class as in a node. The timeouts are long enough
+ * for any healthy request, and a test can advance the clock or expire a request.
+ */
+final class DeliveryFixture implements AutoCloseable {
 
     /** Longer than {@link #await} waits, so that only {@link #expireRequestTimeouts} makes a request time out. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(2);
@@ -40,23 +43,23 @@ final class Station implements AutoCloseable {
     final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
     final List<String> forbidden = new CopyOnWriteArrayList<>();
     final List<String> horizons = new CopyOnWriteArrayList<>();
-    final EndpointQueues lanes;
+    final EndpointQueues queues;
     private final List<Runnable> requestTimeouts = new CopyOnWriteArrayList<>();
 
-    /** Endpoint queues with these settings, given as names below {@code assent.delivery.} and values, in turns. */
-    Station(String... settings) {
+    /** Takes the settings as alternating names, without the prefix {@code assent.delivery.}, and values. */
+    DeliveryFixture(String... settings) {
         this(new DefaultSslBundleRegistry(), Credentials.none(), settings);
     }
 
-    Station(SslBundles bundles, Credentials credentials, String... settings) {
+    DeliveryFixture(SslBundles bundles, Credentials credentials, String... settings) {
         DeliveryProperties properties = settings(settings);
-        DeliveryConfiguration configuration = new DeliveryConfiguration(bundles, new Allowed(), credentials) {
+        DeliveryConfiguration configuration = new DeliveryConfiguration(bundles, new DenyList(), credentials) {
             @Override
             ScheduledExecutorService timer() {
                 return new ControlledTimer();
             }
         };
-        lanes = configuration.lanes(
+        queues = configuration.lanes(
                 properties,
                 () -> List.copyOf(horizons),
                 configuration.circuits(properties, bulkheads, breakers),
@@ -64,7 +67,7 @@ final class Station implements AutoCloseable {
                 clock.steadyClock());
     }
 
-    /** Waits generously: the machine may be busy. */
+    /** Returns an Awaitility condition whose timeout is long enough for a busy machine. */
     static ConditionFactory await() {
         return Awaitility.await().atMost(60, TimeUnit.SECONDS).pollInterval(20, TimeUnit.MILLISECONDS);
     }
@@ -86,7 +89,7 @@ final class Station implements AutoCloseable {
     }
 
     int offer(String endpoint, Message message, Listener listener) {
-        return lanes.offer(endpoint, List.of(Mail.to(endpoint, message)), listener);
+        return queues.offer(endpoint, List.of(TestMessages.to(endpoint, message)), listener);
     }
 
     /** Runs the timeout tasks of all requests so far, as if the request timeout had elapsed. */
@@ -98,11 +101,11 @@ final class Station implements AutoCloseable {
     /** Waits until the delivery thread has run all tasks submitted so far. Requires the setting {@code threads=1}. */
     void awaitSubmittedTasks() {
         // The delivery thread reports a forbidden endpoint without sending a request.
-        Recorder marker = new Recorder();
+        RecordingListener marker = new RecordingListener();
         forbidden.add("marker");
-        offer("marker", Mail.abort(0), marker);
+        offer("marker", TestMessages.abort(0), marker);
         await().until(() -> !marker.errors.isEmpty());
-        lanes.withdraw(marker);
+        queues.withdraw(marker);
     }
 
     /** Waits until all responses of the endpoint have been processed. Requires the setting {@code threads=1}. */
@@ -114,7 +117,7 @@ final class Station implements AutoCloseable {
 
     @Override
     public void close() {
-        lanes.close();
+        queues.close();
     }
 
     /** Records the timeout task of each request, and checks for idle queues more often than a node does. */
@@ -137,9 +140,9 @@ final class Station implements AutoCloseable {
         }
     }
 
-    /** All but what a test forbids, as long as it does. */
-    private final class Allowed extends AllowedEndpoints {
-        Allowed() {
+    /** Allows every endpoint that is not in {@code forbidden}. */
+    private final class DenyList extends AllowedEndpoints {
+        DenyList() {
             super(List.of());
         }
 

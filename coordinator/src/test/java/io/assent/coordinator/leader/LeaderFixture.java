@@ -35,13 +35,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader between a log and a delivery that do what a test says, on the test's thread and clock. Nothing is applied,
- * delivered or answered unless the test lets it.
+ * Runs a {@link Leader} on the test's thread with a manual clock and a scripted log, delivery and acceptors. Log
+ * records are applied, and participants reply, only when the test calls the corresponding method.
  */
-final class Stage {
+final class LeaderFixture {
 
     static final String ENDPOINT = "http://127.0.0.1:1/assent";
-    static final int MOST_BRANCHES = 5;
+    static final int MAX_BRANCHES = 5;
     static final RuntimeLimits LIMITS =
             new RuntimeLimits(1_000, 100, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO);
 
@@ -50,7 +50,7 @@ final class Stage {
     final ScriptedAcceptors acceptors = new ScriptedAcceptors();
     final List<Transaction> ended = new ArrayList<>();
     final List<Transaction> archived = new ArrayList<>();
-    final Heard live = new Heard();
+    final RecordingLiveEvents live = new RecordingLiveEvents();
     final ScriptedCapacity capacity = new ScriptedCapacity();
     final Map<Phase, Duration> phases = new EnumMap<>(Phase.class);
     final List<Duration> commitLatencies = new ArrayList<>();
@@ -61,8 +61,8 @@ final class Stage {
     Leader leader;
     private boolean deposed;
 
-    /** A founded group that is led in term 1, with these limits. */
-    Stage(RuntimeLimits limits, IntentLog intent, Duration heartbeat) {
+    /** Creates the leader of term 1 for a group whose log is still empty. */
+    LeaderFixture(RuntimeLimits limits, IntentLog intent, Duration heartbeat) {
         mailbox = new Mailbox(limits);
         settings = new RuntimeSettings(
                 limits,
@@ -70,23 +70,23 @@ final class Stage {
                 List.of(new SlotRange(0, SlotRange.SLOTS - 1)),
                 heartbeat,
                 clock,
-                new Counting(),
+                new RecordingObserver(),
                 (transaction, timeline) -> archived.add(transaction),
                 live,
                 capacity);
         leader = newLeader(1);
     }
 
-    /** A founded group that is led in term 1. */
-    static Stage founded() {
+    /** Returns a fixture whose group is initialized and has a leader in term 1. */
+    static LeaderFixture founded() {
         return founded(LIMITS);
     }
 
-    static Stage founded(RuntimeLimits limits) {
-        Stage stage = new Stage(limits, IntentLog.PREPARE, Duration.ZERO);
-        stage.turn();
-        stage.applyAll();
-        return stage;
+    static LeaderFixture founded(RuntimeLimits limits) {
+        LeaderFixture fixture = new LeaderFixture(limits, IntentLog.PREPARE, Duration.ZERO);
+        fixture.runIteration();
+        fixture.applyAll();
+        return fixture;
     }
 
     private Leader newLeader(long term) {
@@ -97,31 +97,31 @@ final class Stage {
                 new Leader.Context(0, log, delivery, access -> new PaxosCommit(access, acceptors), mailbox, settings));
     }
 
-    /** Another leader takes the group over, on the state that is applied; the old one retires. */
-    void lead(long term) {
+    /** Replaces the leader with one of the given term. Unapplied records and unsent messages are lost. */
+    void electNewLeader(long term) {
         leader.retire();
         log.pending.clear();
         delivery.offered.clear();
         leader = newLeader(term);
-        turn();
+        runIteration();
     }
 
     long now() {
         return clock.millis();
     }
 
-    void pass(Duration time) {
+    void advanceTime(Duration time) {
         nanos.addAndGet(time.toNanos());
-        turn();
+        runIteration();
     }
 
-    /** One turn of the loop. */
-    void turn() {
-        mailbox.drain(this::tell, leader::handle);
+    /** Runs one iteration of the event loop. */
+    void runIteration() {
+        mailbox.drain(this::dispatch, leader::handle);
         deposed = leader.runIteration();
     }
 
-    private void tell(Notification notification) {
+    private void dispatch(Notification notification) {
         switch (notification) {
             case Notification.OfBatch ofBatch -> leader.handle(ofBatch);
             case Notification.OfTable ofTable -> {
@@ -129,8 +129,8 @@ final class Stage {
                     leader.handle(ofTable);
                 }
             }
-            case Notification.Gained gained -> throw new AssertionError("not on this stage");
-            case Notification.Lost lost -> throw new AssertionError("not on this stage");
+            case Notification.Gained gained -> throw new AssertionError("Not supported by this fixture");
+            case Notification.Lost lost -> throw new AssertionError("Not supported by this fixture");
         }
     }
 
@@ -144,18 +144,18 @@ final class Stage {
 
     // Requests
 
-    private CompletableFuture<LeaderAnswer> ask(Request request) {
+    private CompletableFuture<LeaderAnswer> submit(Request request) {
         leader.handle(request);
-        turn();
+        runIteration();
         return request.response();
     }
 
-    CompletableFuture<LeaderAnswer> askToBegin(Group.Begin begin) {
-        return ask(new Request.Begin(begin, new CompletableFuture<>()));
+    CompletableFuture<LeaderAnswer> requestBegin(Group.Begin begin) {
+        return submit(new Request.Begin(begin, new CompletableFuture<>()));
     }
 
-    CompletableFuture<LeaderAnswer> askToBegin() {
-        return askToBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, null, null));
+    CompletableFuture<LeaderAnswer> requestBegin() {
+        return requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, null, null));
     }
 
     TransactionId begin() {
@@ -163,12 +163,12 @@ final class Stage {
     }
 
     TransactionId begin(Protocol protocol) {
-        return shown(askToBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null)))
+        return transactionOf(requestBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null)))
                 .id();
     }
 
     CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member) {
-        return ask(new Request.Enlist(id, member, MOST_BRANCHES, new CompletableFuture<>()));
+        return submit(new Request.Enlist(id, member, MAX_BRANCHES, new CompletableFuture<>()));
     }
 
     CompletableFuture<LeaderAnswer> commit(TransactionId id, CommitMember... branches) {
@@ -176,57 +176,57 @@ final class Stage {
     }
 
     CompletableFuture<LeaderAnswer> commit(TransactionId id, Group.Await await, CommitMember... branches) {
-        return ask(new Request.Commit(id, List.of(branches), await, new CompletableFuture<>()));
+        return submit(new Request.Commit(id, List.of(branches), await, new CompletableFuture<>()));
     }
 
     CompletableFuture<LeaderAnswer> abort(TransactionId id, CommitMember... seen) {
-        return ask(new Request.Abort(
+        return submit(new Request.Abort(
                 id, AbortReason.of(AbortReason.Code.INITIATOR), List.of(seen), new CompletableFuture<>()));
     }
 
     CompletableFuture<LeaderAnswer> resolve(TransactionId id, String participant, Outcome outcome) {
-        return ask(new Request.Resolve(
+        return submit(new Request.Resolve(
                 id,
                 new Group.Resolution(participant, outcome, "anna", "seen\nin \"db\"", "anna"),
                 new CompletableFuture<>()));
     }
 
     CompletableFuture<LeaderAnswer> barrier() {
-        return ask(new Request.Barrier(new CompletableFuture<>()));
+        return submit(new Request.Barrier(new CompletableFuture<>()));
     }
 
     static CommitMember member(String participant) {
         return CommitMember.of(Member.of(participant, ENDPOINT));
     }
 
-    /** A member whose vote is handed over, so that the next thing is the decision. */
+    /** Returns a member whose YES vote is included in the commit request, so that it needs no PREPARE. */
     static CommitMember prepared(String participant) {
         return CommitMember.of(Member.of(participant, ENDPOINT).withVote(Vote.YES));
     }
 
-    static Transaction shown(CompletableFuture<LeaderAnswer> answer) {
-        assertThat(answer).isCompleted();
-        assertThat(answer.join()).isInstanceOf(LeaderAnswer.Shown.class);
-        return ((LeaderAnswer.Shown) answer.join()).transaction();
+    static Transaction transactionOf(CompletableFuture<LeaderAnswer> response) {
+        assertThat(response).isCompleted();
+        assertThat(response.join()).isInstanceOf(LeaderAnswer.Shown.class);
+        return ((LeaderAnswer.Shown) response.join()).transaction();
     }
 
-    static void assertOverloaded(CompletableFuture<LeaderAnswer> answer) {
-        assertThat(answer).isCompletedWithValue(LeaderAnswer.Plain.OVERLOADED);
+    static void assertOverloaded(CompletableFuture<LeaderAnswer> response) {
+        assertThat(response).isCompletedWithValue(LeaderAnswer.Plain.OVERLOADED);
     }
 
-    static void assertLeaderChanged(CompletableFuture<LeaderAnswer> answer) {
-        assertThat(answer).isCompletedWithValue(LeaderAnswer.Plain.LEADER_CHANGED);
+    static void assertLeaderChanged(CompletableFuture<LeaderAnswer> response) {
+        assertThat(response).isCompletedWithValue(LeaderAnswer.Plain.LEADER_CHANGED);
     }
 
-    // What the log and the participants do
+    // Actions of the log and the participants
 
-    /** A record that an earlier leader has handed over is applied now. */
-    void applyElsewhere(LogRecord record) {
+    /** Applies a record that another leader submitted, without notifying the current leader. */
+    void applyFromOtherLeader(LogRecord record) {
         log.state.apply(record, log.term);
         log.index++;
     }
 
-    /** Everything that is under way in the log is applied, until nothing more comes. */
+    /** Applies all pending batches, including those that the leader submits in response. */
     void applyAll() {
         while (!log.pending.isEmpty()) {
             applyNext();
@@ -235,32 +235,32 @@ final class Stage {
 
     void applyNext() {
         log.applyNext(leader);
-        turn();
+        runIteration();
     }
 
-    void refuseNext() {
+    void rejectNextAppend() {
         leader.handle(new Notification.Refused(log.pending.remove().id()));
-        turn();
+        runIteration();
     }
 
-    /** The leader hears that nobody knows; the log has it all the same, if told so. */
-    void loseNext(boolean appended) {
+    /** Reports an unknown result for the next batch, and applies the batch anyway if {@code appended} is set. */
+    void loseNextAppendResult(boolean appended) {
         ScriptedLog.Batch batch = log.pending.remove();
         if (appended) {
             batch.records().forEach(record -> log.state.apply(record, log.term));
             log.index++;
         }
         leader.handle(new Notification.Unknown(batch.id()));
-        turn();
+        runIteration();
     }
 
-    /** All transactions, as somebody sees them who looks through them now. */
+    /** Returns a reader for the current state of all transactions. */
     GroupReader reader() {
         return new GroupReader(log.state, leader.table(), clock);
     }
 
-    /** What was offered since the last call, and is on its way now. */
-    List<Message> sent() {
+    /** Returns the messages that the leader has sent since the last call. */
+    List<Message> takeSentMessages() {
         List<Message> messages = List.copyOf(delivery.offered);
         delivery.offered.clear();
         return messages;
@@ -268,7 +268,7 @@ final class Stage {
 
     void reply(Message message, Reply reply) {
         delivery.listener().replied(message, reply);
-        turn();
+        runIteration();
     }
 
     void vote(Message message, Vote vote) {
@@ -279,16 +279,16 @@ final class Stage {
         reply(message, new Reply.Acknowledged(message.transaction(), message.branch()));
     }
 
-    /** A log that keeps what is handed over until the test decides. */
+    /** A log that holds submitted batches until the test applies or rejects them. */
     static final class ScriptedLog implements Log {
         final GroupState state = new GroupState(0);
         final Deque<Batch> pending = new ArrayDeque<>();
-        final List<LogRecord> handedOver = new ArrayList<>();
+        final List<LogRecord> submitted = new ArrayList<>();
         List<Replica> replicas = Stream.of("n1", "n2", "n3")
                 .map(node -> new Replica(node, node, Role.FOLLOWER, null, null))
                 .toList();
-        int handOvers;
-        Predicate<String> handedTo = any -> false;
+        int transferCount;
+        Predicate<String> transferTargets = any -> false;
         CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
         long term;
         long index;
@@ -298,22 +298,22 @@ final class Stage {
         void applyNext(Leader leader) {
             Batch batch = pending.remove();
             index++;
-            List<ApplyResult> facts = new ArrayList<>();
-            batch.records().forEach(record -> facts.add(state.apply(record, term)));
+            List<ApplyResult> results = new ArrayList<>();
+            batch.records().forEach(record -> results.add(state.apply(record, term)));
             state.advance(term);
-            leader.handle(new Notification.Applied(batch.id(), index, term, facts));
+            leader.handle(new Notification.Applied(batch.id(), index, term, results));
         }
 
         @Override
         public void append(BatchId id, long author, List<LogRecord> batch) {
             assertThat(author).isEqualTo(term);
             pending.add(new Batch(id, List.copyOf(batch)));
-            handedOver.addAll(batch);
+            submitted.addAll(batch);
         }
 
         @Override
         public void listen(Log.Listener listener) {
-            throw new AssertionError("not on this stage");
+            throw new AssertionError("Not supported by this fixture");
         }
 
         @Override
@@ -348,8 +348,8 @@ final class Stage {
 
         @Override
         public CompletionStage<?> handOver(Predicate<String> to) {
-            handOvers++;
-            handedTo = to;
+            transferCount++;
+            transferTargets = to;
             return transfer;
         }
 
@@ -359,12 +359,12 @@ final class Stage {
         }
     }
 
-    /** Endpoint queues that take as many messages as the test lets them. */
+    /** Records outgoing messages, up to the capacity that the test sets for each endpoint. */
     static final class ScriptedDelivery implements Delivery {
         final List<Message> offered = new ArrayList<>();
         final List<Delivery.Listener> withdrawn = new ArrayList<>();
-        final List<Message> takenBack = new ArrayList<>();
-        final Map<String, Integer> room = new HashMap<>();
+        final List<Message> withdrawnMessages = new ArrayList<>();
+        final Map<String, Integer> remainingCapacity = new HashMap<>();
         private final Map<Delivery.Listener, Boolean> listeners = new LinkedHashMap<>();
 
         Delivery.Listener listener() {
@@ -374,9 +374,9 @@ final class Stage {
         @Override
         public int offer(String endpoint, List<Outbound> messages, Delivery.Listener listener) {
             listeners.put(listener, true);
-            int taken = Math.min(messages.size(), room.getOrDefault(endpoint, Integer.MAX_VALUE));
+            int taken = Math.min(messages.size(), remainingCapacity.getOrDefault(endpoint, Integer.MAX_VALUE));
             messages.subList(0, taken).forEach(outbound -> offered.add(outbound.message()));
-            room.computeIfPresent(endpoint, (any, left) -> left - taken);
+            remainingCapacity.computeIfPresent(endpoint, (any, left) -> left - taken);
             return taken;
         }
 
@@ -402,11 +402,11 @@ final class Stage {
 
         @Override
         public void withdraw(String endpoint, Message message, Delivery.Listener listener) {
-            takenBack.add(message);
+            withdrawnMessages.add(message);
         }
     }
 
-    private final class Counting implements Observer {
+    private final class RecordingObserver implements Observer {
         @Override
         public void ended(Transaction transaction) {
             ended.add(transaction);
@@ -426,14 +426,14 @@ final class Stage {
         public void adopted(Transaction transaction) {}
     }
 
-    /** What happened while somebody listened. */
-    static final class Heard implements LiveEvents {
+    /** Records the types of the live events that are published while {@code subscribed} is set. */
+    static final class RecordingLiveEvents implements LiveEvents {
         final List<Timeline.Type> types = new ArrayList<>();
-        boolean heard;
+        boolean subscribed;
 
         @Override
         public boolean isHeard() {
-            return heard;
+            return subscribed;
         }
 
         @Override

@@ -12,14 +12,14 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Messages of numbered transactions, for the participant "bank-a". */
-final class Mail {
+/** Creates messages of numbered transactions for the participant "bank-a". */
+final class TestMessages {
 
     static final String PARTICIPANT = "bank-a";
 
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
-    private Mail() {}
+    private TestMessages() {}
 
     static TransactionId id(int number) {
         return TransactionId.issue(new TransactionId.Birth(0, 7, 1, number), Protocol.TWO_PHASE, number, KEY);
@@ -55,7 +55,7 @@ final class Mail {
         return new Outbound(new Address(message.branch(), endpoint, fallback), message);
     }
 
-    /** One message of each transaction from {@code first} on. */
+    /** Returns one message for each of {@code count} transactions, numbered from {@code first}. */
     static List<Outbound> many(String endpoint, int first, int count, Function<Integer, Message> message) {
         return IntStream.range(first, first + count)
                 .mapToObj(number -> to(endpoint, message.apply(number)))

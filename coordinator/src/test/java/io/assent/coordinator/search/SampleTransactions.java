@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Transactions for tests, at a time that they agree on. */
-final class Samples {
+/** Creates sample transactions whose times are relative to {@link #NOW}. */
+final class SampleTransactions {
 
     static final long NOW = 1_769_860_800_000L;
     static final String URL = "http://127.0.0.1:8091/assent/v1/branches";
 
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
-    private Samples() {}
+    private SampleTransactions() {}
 
     static TransactionId id(long number) {
         return TransactionId.issue(new TransactionId.Birth(0, 1, 1, number), Protocol.TWO_PHASE, 1, KEY);
@@ -33,7 +33,7 @@ final class Samples {
         return new Branch(participant, URL, null, state, vote, 7, lastError);
     }
 
-    /** Begun a minute ago, with half a minute left for its votes. */
+    /** Returns a transaction that began a minute ago and has 30 seconds left until its deadline. */
     static Transaction transaction(State state, Branch... branches) {
         Outcome outcome = switch (state) {
             case COMMITTING, COMMITTED -> Outcome.COMMITTED;
@@ -55,7 +55,7 @@ final class Samples {
                 0);
     }
 
-    /** It waits for so long. */
+    /** Returns the situation of a transaction that has been waiting for the given time. */
     static Situation waiting(Transaction transaction, Situation.Waits waits, long millis) {
         return new Situation(transaction, waits, NOW - millis, List.of(), List.of());
     }

@@ -6,14 +6,14 @@ import io.assent.protocol.message.Reply;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A listener that keeps what it is told. */
-final class Recorder implements Delivery.Listener {
+/** A delivery listener that records every notification. */
+final class RecordingListener implements Delivery.Listener {
 
     final List<Reply> replies = new CopyOnWriteArrayList<>();
     final List<Message> repliedTo = new CopyOnWriteArrayList<>();
     final List<Message> failed = new CopyOnWriteArrayList<>();
     final List<String> errors = new CopyOnWriteArrayList<>();
-    final List<String> free = new CopyOnWriteArrayList<>();
+    final List<String> freedEndpoints = new CopyOnWriteArrayList<>();
 
     @Override
     public void replied(Message message, Reply reply) {
@@ -29,6 +29,6 @@ final class Recorder implements Delivery.Listener {
 
     @Override
     public void laneFree(String endpoint) {
-        free.add(endpoint);
+        freedEndpoints.add(endpoint);
     }
 }

@@ -1,7 +1,7 @@
 package io.assent.coordinator.delivery;
 
 import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options;
-import static io.assent.coordinator.delivery.Station.await;
+import static io.assent.coordinator.delivery.DeliveryFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.security.Credentials;
@@ -17,8 +17,8 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 
-/** Endpoints under https: trusted by the bundle or not at all. */
-class TlsTest {
+/** Tests that messages are delivered to an HTTPS endpoint only if its certificate is trusted. */
+class DeliveryTlsTest {
 
     private static final String PASSWORD = "changeit";
 
@@ -27,7 +27,7 @@ class TlsTest {
 
     private static Path keys;
 
-    private final Recorder listener = new Recorder();
+    private final RecordingListener listener = new RecordingListener();
 
     @BeforeAll
     static void makeKeys() throws IOException, InterruptedException {
@@ -63,34 +63,34 @@ class TlsTest {
     }
 
     @Test
-    void anEndpointThatTheBundleTrustsIsCalled() {
+    void deliversOverHttp2WhenTheSslBundleTrustsTheCertificate() {
         SslBundle bundle = SslBundle.of(new JksSslStoreBundle(
                 null, JksSslStoreDetails.forLocation("file:" + keys).withPassword(PASSWORD)));
         try (FakeParticipant participant = secureParticipant();
-                Station station = new Station(
+                DeliveryFixture delivery = new DeliveryFixture(
                         new DefaultSslBundleRegistry("participants", bundle),
                         Credentials.none(),
                         "ssl-bundle",
                         "participants")) {
             String endpoint = participant.endpoint();
             assertThat(endpoint).startsWith("https://");
-            station.lanes.offer(endpoint, Mail.many(endpoint, 1, 20, Mail::commit), listener);
+            delivery.queues.offer(endpoint, TestMessages.many(endpoint, 1, 20, TestMessages::commit), listener);
 
             await().until(() -> listener.replies.size() == 20);
-            assertThat(participant.arrived()).allMatch(request -> "HTTP/2.0".equals(request.getProtocol()));
+            assertThat(participant.requests()).allMatch(request -> "HTTP/2.0".equals(request.getProtocol()));
         }
     }
 
     @Test
-    void anEndpointThatNobodyTrustsIsNotTold() {
+    void reportsATlsErrorAndSendsNothingWhenTheCertificateIsUntrusted() {
         try (FakeParticipant participant = secureParticipant();
-                Station station = new Station()) {
-            station.offer(participant, Mail.commit(1), listener);
+                DeliveryFixture delivery = new DeliveryFixture()) {
+            delivery.offer(participant, TestMessages.commit(1), listener);
 
             await().until(() -> !listener.errors.isEmpty());
             assertThat(listener.errors.get(0))
                     .contains("failed to establish a TLS connection", "certificat", "assent.delivery.ssl-bundle");
-            assertThat(participant.arrived()).isEmpty();
+            assertThat(participant.requests()).isEmpty();
         }
     }
 }
