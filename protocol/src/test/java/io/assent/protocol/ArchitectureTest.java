@@ -21,14 +21,15 @@ import java.util.HashSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
+/** Tests that the protocol module is deterministic plain Java, and that its packages use only allowed packages. */
 @AnalyzeClasses(packages = "io.assent.protocol")
 class ArchitectureTest {
 
     private static final String COORDINATOR = "io.assent.protocol.coordinator";
-    private static final String ALONE = "each protocol reads like its paper, without the others";
+    private static final String ALONE = "each protocol must be understandable without the others";
 
-    /** Ids, words, wire forms and the replicated state: what every role speaks. */
-    private static final String[] VOCABULARY = {
+    /** The packages that all roles share: IDs, messages, API types and the replicated state. */
+    private static final String[] SHARED_PACKAGES = {
         "io.assent.protocol", "io.assent.protocol.message", "io.assent.protocol.api", "io.assent.protocol.state"
     };
 
@@ -48,17 +49,17 @@ class ArchitectureTest {
             "javax.crypto..",
             "org.jspecify.annotations");
 
-    /** Collections in order that may be read while the state is applied. */
-    private static final DescribedPredicate<JavaClass> ORDERED_AND_READABLE = nameMatching(
+    /** Ordered collections that can be read while another thread applies records. */
+    private static final DescribedPredicate<JavaClass> ORDERED_CONCURRENT = nameMatching(
                     "java\\.util\\.concurrent\\.Concurrent(NavigableMap|Skip|Linked).*")
             .forSubtype();
 
-    /** Streams over bytes in memory, as the codecs use them, but nothing that opens a file or prints. */
+    /** The in-memory streams that the codecs use. File and console streams are excluded. */
     private static final DescribedPredicate<JavaClass> BYTES = nameMatching(
                     "java\\.io\\.((Data|ByteArray)?(Input|Output)(Stream)?|\\w*Exception)")
             .forSubtype();
 
-    private static final DescribedPredicate<JavaClass> CLOCK_OR_CHANCE = resideInAPackage("java.time..")
+    private static final DescribedPredicate<JavaClass> NONDETERMINISTIC = resideInAPackage("java.time..")
             .and(not(belongToAnyOf(Duration.class)))
             .and(not(nameMatching(".*Exception")))
             .or(belongToAnyOf(System.class, Thread.class, ThreadLocal.class))
@@ -68,59 +69,59 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule PROTOCOL_IS_PLAIN_JAVA = classes()
+    static final ArchRule PROTOCOL_USES_NO_FRAMEWORK_OR_IO = classes()
             .that(are(HouseRules.MAIN_CODE))
             .should()
-            .onlyDependOnClassesThat(PLAIN_JAVA.or(ORDERED_AND_READABLE).or(BYTES))
+            .onlyDependOnClassesThat(PLAIN_JAVA.or(ORDERED_CONCURRENT).or(BYTES))
             .because("the protocols are pure functions: no framework, logger, JSON, thread or I/O");
 
     @ArchTest
-    static final ArchRule TIME_AND_CHANCE_COME_IN_FROM_OUTSIDE = noClasses()
+    static final ArchRule PROTOCOL_USES_NO_CLOCK_THREAD_OR_RANDOMNESS = noClasses()
             .that(are(HouseRules.MAIN_CODE))
             .should()
-            .dependOnClassesThat(CLOCK_OR_CHANCE)
+            .dependOnClassesThat(NONDETERMINISTIC)
             .orShould()
             .callMethod(UUID.class, "randomUUID")
             .orShould()
             .callMethod(Math.class, "random")
-            .because("a deadline that passes is an event and an id is an argument: only so a seed repeats a run");
+            .because("a seed reproduces a run only if timeouts and IDs are passed in");
 
     @ArchTest
-    static final ArchRule ORDER_IS_ALWAYS_DEFINED = noClasses()
+    static final ArchRule PROTOCOL_USES_NO_HASH_MAP_OR_HASH_SET = noClasses()
             .that(are(HouseRules.MAIN_CODE))
             .should()
             .dependOnClassesThat(belongToAnyOf(HashMap.class, HashSet.class))
             .because("an order that differs between two runs leaks into messages, snapshots and traces");
 
     @ArchTest
-    static final ArchRule VOCABULARY_KNOWS_NO_ROLE = noClasses()
+    static final ArchRule SHARED_PACKAGES_DEPEND_ON_NO_COMMIT_PROTOCOL = noClasses()
             .that(are(HouseRules.MAIN_CODE))
-            .and(resideInAnyPackage(VOCABULARY))
+            .and(resideInAnyPackage(SHARED_PACKAGES))
             .should()
-            .dependOnClassesThat(not(resideInAnyPackage(VOCABULARY)).and(resideInAPackage("io.assent..")))
+            .dependOnClassesThat(not(resideInAnyPackage(SHARED_PACKAGES)).and(resideInAPackage("io.assent..")))
             .because("a protocol can be added without touching what all protocols share");
 
     @ArchTest
-    static final ArchRule COORDINATOR_IS_WHAT_ROLES_SHARE = role("coordinator", ALONE);
+    static final ArchRule COORDINATOR_USES_ONLY_SHARED_PACKAGES = role("coordinator", ALONE);
 
     @ArchTest
-    static final ArchRule TWO_PHASE_STANDS_ALONE = role("twophase", ALONE, COORDINATOR);
+    static final ArchRule TWO_PHASE_USES_NO_OTHER_PROTOCOL = role("twophase", ALONE, COORDINATOR);
 
     @ArchTest
-    static final ArchRule THREE_PHASE_ADDS_A_ROUND = role(
+    static final ArchRule THREE_PHASE_USES_NO_PROTOCOL_EXCEPT_TWO_PHASE = role(
             "threephase",
             "three-phase commit decides as two-phase commit does, by the same record",
             COORDINATOR,
             "io.assent.protocol.twophase");
 
     @ArchTest
-    static final ArchRule PAXOS_COMMIT_STANDS_ALONE = role("paxoscommit", ALONE, COORDINATOR);
+    static final ArchRule PAXOS_COMMIT_USES_NO_OTHER_PROTOCOL = role("paxoscommit", ALONE, COORDINATOR);
 
     @ArchTest
-    static final ArchRule PARTICIPANT_STANDS_ALONE = role("participant", ALONE);
+    static final ArchRule PARTICIPANT_USES_ONLY_SHARED_PACKAGES = role("participant", ALONE);
 
     @ArchTest
-    static final ArchRule CLUSTER_CHANGES_KNOW_NO_COMMIT_PROTOCOL = role("cluster", ALONE, "io.assent.protocol.api");
+    static final ArchRule CLUSTER_CHANGES_USE_NO_COMMIT_PROTOCOL = role("cluster", ALONE, "io.assent.protocol.api");
 
     private static ArchRule role(String simpleName, String because, String... others) {
         return HouseRules.arrow(

@@ -1,32 +1,32 @@
 package io.assent.protocol;
 
-/** Ids of one imaginary group, for tests. */
+/** Creates transaction IDs of one test group from a birth term and a sequence number. */
 public final class Births {
 
     /** The group's number. */
     public static final int GROUP = 3;
 
-    /** Its incarnation; its upper bit is set, so that it is negative as a Java number. */
+    /** The group's incarnation. Its highest bit is set, so it is negative as a {@code long}. */
     public static final long INCARNATION = 0x9a11_c0de_0000_0001L;
 
-    /** The key of that incarnation. */
+    /** The key that signs the IDs. */
     public static final IncarnationKey KEY =
             new IncarnationKey("0123456789abcdef0123456789abcdef".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
 
     private Births() {}
 
-    /** A two-phase transaction of the group. */
+    /** Returns the ID of a two-phase transaction. */
     public static TransactionId born(long term, long sequence) {
         return born(term, sequence, Protocol.TWO_PHASE);
     }
 
-    /** A transaction of the group under any protocol. */
+    /** Returns the ID of a transaction with the given protocol. */
     public static TransactionId born(long term, long sequence, Protocol protocol) {
         int random = (int) (term * 31 + sequence * 17);
         return TransactionId.issue(new TransactionId.Birth(GROUP, INCARNATION, term, sequence), protocol, random, KEY);
     }
 
-    /** A transaction that looks like one of the group's, but is of another incarnation. */
+    /** Returns an ID with the same group number but a different incarnation. */
     public static TransactionId bornElsewhere(long term, long sequence) {
         return TransactionId.issue(
                 new TransactionId.Birth(GROUP, INCARNATION + 1, term, sequence), Protocol.TWO_PHASE, 1, KEY);

@@ -21,10 +21,10 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 
-/** Rules of style that hold in every module; each module's ArchitectureTest runs them over its own classes. */
+/** Defines the coding conventions that each module's ArchitectureTest checks. */
 public final class HouseRules {
 
-    /** Classes of {@code src/main}: what the rules of design are about. */
+    /** Matches the classes of {@code src/main}. */
     public static final DescribedPredicate<JavaClass> MAIN_CODE =
             DescribedPredicate.describe("main code", type -> !isTest(type));
 
@@ -39,11 +39,11 @@ public final class HouseRules {
             .because("a reader must be able to start with a package that needs no other");
 
     @ArchTest
-    public static final ArchRule NAMES_SAY_WHAT_A_THING_IS = noClasses()
+    public static final ArchRule CLASS_NAMES_HAVE_NO_GENERIC_SUFFIX = noClasses()
             .should()
             .haveNameMatching(".*(Impl|Manager|Helper|Util|Utils|Holder)")
             .allowEmptyShould(true)
-            .because("such a name says that nobody knew what the thing is");
+            .because("a class name must state the role of the class");
 
     @ArchTest
     public static final ArchRule NO_FIELD_IS_INJECTED = fields().that()
@@ -57,7 +57,7 @@ public final class HouseRules {
             .andShould()
             .notBeAnnotatedWith("jakarta.persistence.PersistenceContext")
             .allowEmptyShould(true)
-            .because("what a class needs stands in its constructor, where a test can give it too");
+            .because("constructor injection lets a test supply the dependencies");
 
     @ArchTest
     public static final ArchRule SETTINGS_ARE_TYPED = noClasses()
@@ -68,7 +68,7 @@ public final class HouseRules {
             .because("a setting belongs to the validated and documented properties record of its feature");
 
     @ArchTest
-    public static final ArchRule NO_ENVIRONMENT_BEHIND_THE_BACK = noClasses()
+    public static final ArchRule MAIN_CODE_READS_NO_ENVIRONMENT_VARIABLES = noClasses()
             .that(are(MAIN_CODE))
             .should()
             .accessTargetWhere(calls("java.lang.System", "getenv"))
@@ -86,11 +86,11 @@ public final class HouseRules {
     private HouseRules() {}
 
     /**
-     * One arrow of the package table: main code of a package uses nothing else of Assent than what the table allows.
+     * Returns a rule that restricts the Assent packages on which a package's main code may depend.
      *
-     * @param from the package, {@code ..} at its end includes what is below
-     * @param because the reason, shown when the rule breaks
-     * @param allowed packages that it may use beside itself
+     * @param from the package; a trailing {@code ..} includes its subpackages
+     * @param because the reason, shown when the rule is violated
+     * @param allowed the other packages that it may use
      */
     public static ArchRule arrow(String from, String because, String... allowed) {
         return classes()

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the manual's links and code blocks, and compares the log messages and class names it quotes with the code. */
+/** Tests the manual's links and code blocks, and that the log messages and classes that it names exist. */
 class ManualTest {
 
     private static final Path ROOT = Path.of("..");
@@ -34,14 +34,14 @@ class ManualTest {
     private static final Pattern CONTINUED = Pattern.compile("\"\\s*\\+\\s*\"");
 
     @Test
-    void everyLinkLeadsToAFileAndAHeadingThatAreThere() throws IOException {
+    void everyRelativeLinkPointsToAnExistingFileAndHeading() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path page : pages()) {
             LINK.matcher(text(page))
                     .results()
                     .map(match -> match.group(1))
                     .filter(link -> !link.contains("://"))
-                    .filter(link -> !leadsSomewhere(page, link))
+                    .filter(link -> !targetExists(page, link))
                     .forEach(link -> broken.add(ROOT.relativize(page) + ": " + link));
         }
         assertThat(broken).isEmpty();
@@ -64,7 +64,7 @@ class ManualTest {
     }
 
     @Test
-    void theLogSaysWhatTheRunbookQuotes() throws IOException {
+    void everyLogMessageQuotedInTheRunbookExistsInTheCode() throws IOException {
         String code = Stream.concat(
                         Sources.of("coordinator", "src/main").stream(),
                         Sources.of("participant-sdk", "src/main").stream())
@@ -79,7 +79,7 @@ class ManualTest {
     }
 
     @Test
-    void everyClassThatTheArchitectureNamesIsThere() throws IOException {
+    void everyClassNamedOnTheArchitecturePageExists() throws IOException {
         Set<String> classes = new HashSet<>();
         for (String module : MODULES) {
             classes.addAll(Sources.names(module, "src"));
@@ -112,7 +112,7 @@ class ManualTest {
         }
     }
 
-    private static boolean leadsSomewhere(Path page, String link) {
+    private static boolean targetExists(Path page, String link) {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
         return Files.exists(target) && (parts.length == 1 || anchors(target).contains(parts[1]));

@@ -6,19 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A member of the frozen set, the J of the rules. */
+/** Tests the defaults, copy methods and comparison of {@link Member}, a branch that a commit request lists. */
 class MemberTest {
 
     private static final Member BANK = Member.of("bank-a", "http://a/branches");
     private static final Member SHOP = Member.of("shop", "http://s/branches");
 
     @Test
-    void aParticipantThatNamesNoProtocolSpeaksTwoPhaseAndPaxosCommit() {
+    void supportsTwoPhaseAndPaxosCommitByDefault() {
         assertThat(BANK.protocols()).containsExactly(Protocol.TWO_PHASE, Protocol.PAXOS_COMMIT);
     }
 
     @Test
-    void withoutShortcutsKeepsOnlyANoVote() {
+    void withoutShortcutsClearsTheOnePhaseFlagAndAYesVoteButKeepsANoVote() {
         Member early = new Member("bank-a", BANK.endpoint(), null, BANK.protocols(), true, "t", 2, Vote.YES);
 
         assertThat(early.withoutShortcuts()).isEqualTo(BANK.withWork("t", 2));
@@ -26,14 +26,14 @@ class MemberTest {
     }
 
     @Test
-    void theSameParticipantsInAnyOrderAreTheSameSet() {
+    void sameParticipantsIgnoresOrder() {
         assertThat(Member.sameParticipants(List.of(BANK, SHOP), List.of(SHOP, BANK)))
                 .isTrue();
         assertThat(Member.sameParticipants(List.of(), List.of())).isTrue();
     }
 
     @Test
-    void oneMoreOneLessOrAnotherParticipantIsAnotherSet() {
+    void sameParticipantsIsFalseIfAParticipantIsAddedMissingOrDifferent() {
         Member other = Member.of("bank-b", "http://a/branches");
         assertThat(Member.sameParticipants(List.of(BANK), List.of(BANK, SHOP))).isFalse();
         assertThat(Member.sameParticipants(List.of(BANK, SHOP), List.of(SHOP))).isFalse();
@@ -44,7 +44,7 @@ class MemberTest {
     }
 
     @Test
-    void aVoteOrAnotherWorkLeavesEverythingElse() {
+    void withVoteAndWithWorkKeepAllOtherFields() {
         Member full = new Member("p", "http://p", "http://q", Member.DEFAULT_PROTOCOLS, true, "t", 3, null);
         assertThat(full.withVote(Vote.YES))
                 .isEqualTo(new Member("p", "http://p", "http://q", Member.DEFAULT_PROTOCOLS, true, "t", 3, Vote.YES));
@@ -53,7 +53,7 @@ class MemberTest {
     }
 
     @Test
-    void aMemberKeepsItsProtocolsWhateverBecomesOfTheList() {
+    void copiesTheProtocolListDefensively() {
         List<Protocol> protocols = new ArrayList<>(List.of(Protocol.TWO_PHASE));
         Member member = new Member("p", "http://p", null, protocols, false, null, null, null);
         protocols.clear();

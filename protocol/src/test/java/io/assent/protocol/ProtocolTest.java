@@ -6,6 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
+/** Tests the capabilities and numeric codes of the commit protocols. */
 class ProtocolTest {
 
     @ParameterizedTest
@@ -15,16 +16,16 @@ class ProtocolTest {
             THREE_PHASE,  false,         true,       false
             PAXOS_COMMIT, true,          false,      false
             """)
-    void whatAProtocolMayDo(Protocol protocol, boolean asksAcceptors, boolean preCommits, boolean allowsShortcuts) {
+    void eachProtocolReportsWhetherItUsesAcceptorsPreCommitAndShortcuts(Protocol protocol, boolean asksAcceptors, boolean preCommits, boolean allowsShortcuts) {
         assertThat(protocol.asksAcceptors()).isEqualTo(asksAcceptors);
         assertThat(protocol.preCommits()).isEqualTo(preCommits);
         assertThat(protocol.allowsShortcuts()).isEqualTo(allowsShortcuts);
     }
 
-    /** An id is known to be malformed by its code alone. */
+    /** The ID parser relies on this to detect an unknown protocol with a range check. */
     @ParameterizedTest
     @EnumSource
-    void codesHaveNoGap(Protocol protocol) {
+    void protocolCodesAreConsecutiveAndRoundTrip(Protocol protocol) {
         assertThat(protocol.code()).isBetween(0, Protocol.values().length - 1);
         assertThat(Protocol.ofCode(protocol.code())).isEqualTo(protocol);
     }

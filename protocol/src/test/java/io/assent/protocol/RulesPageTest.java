@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/internals/rules.md} explains every rule and every section that the code cites, and nothing that it does not. */
+/** Tests that {@code docs/internals/rules.md} matches the rules and sections that the code cites. */
 class RulesPageTest {
 
     /** The modules whose code cites rules. */
@@ -19,11 +19,11 @@ class RulesPageTest {
         "protocol", "coordinator", "participant-sdk", "sample-bank", "demo-runner", "system-tests"
     };
 
-    /** An id such as L8 in a comment, in a string, or at the end of a test's name. V alone would be a type parameter. */
+    /** Matches a rule ID such as L8 in a comment, string or test name. A bare V would be a type parameter. */
     private static final Pattern CITED_RULE =
             Pattern.compile("(?<![A-Za-z0-9])([GLUPTQRDEFI][0-9]{1,2})(?![A-Za-z0-9])|(?<=[_\"])(V)\\b");
 
-    /** A table or section such as 1.7; those of an RFC, or of a paper with its year, are others. */
+    /** Matches a table or section number such as 1.7, unless it follows an RFC number or a paper's year. */
     private static final Pattern CITED_SECTION =
             Pattern.compile("[TtSs](?:able|ection)s? (?<!\\d{4},? \\w{5,8} )(\\d(?:\\.\\d)?)(?!\\.?\\d)");
 
@@ -33,19 +33,19 @@ class RulesPageTest {
     private static final Pattern SECTION = Pattern.compile("(?m)^##+ (\\d(?:\\.\\d)?) ");
 
     @Test
-    void everyRuleThatTheCodeCitesIsExplainedAndNoOther() throws IOException {
+    void pageListsExactlyTheRulesThatTheCodeCites() throws IOException {
         assertThat(found(RULE, page("rules"))).isEqualTo(cited(CITED_RULE));
     }
 
     @Test
-    void everySectionThatTheCodeCitesIsThere() throws IOException {
+    void pageContainsEverySectionThatTheCodeCites() throws IOException {
         assertThat(found(SECTION, page("rules"))).containsAll(cited(CITED_SECTION));
     }
 
     @Test
-    void everyRuleIsTheTagOfATest() throws IOException {
+    void everyRuleHasATestTaggedWithItsId() throws IOException {
         Set<String> rules = found(RULE, page("rules"));
-        rules.removeIf(rule -> rule.matches("I.*|F[123]")); // What tests check, and words of other rules.
+        rules.removeIf(rule -> rule.matches("I.*|F[123]")); // Invariants and definitions have no tags.
         Set<String> tags = cited(TAG);
         tags.removeAll(found(SECTION, page("rules")));
 

@@ -7,17 +7,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The project's Java files, for tests that compare the documentation with them. */
+/** Reads the project's Java files for tests that compare the documentation with the code. */
 final class Sources {
 
     private Sources() {}
 
-    /** The text of each file of a module below one of its directories. */
+    /** Returns the content of each Java file below a module's directory. */
     static List<String> of(String module, String directory) throws IOException {
         return files(module, directory).stream().map(Sources::read).toList();
     }
 
-    /** The names of these files, as those of the classes that they hold. */
+    /** Returns the class name of each Java file below a module's directory. */
     static List<String> names(String module, String directory) throws IOException {
         return files(module, directory).stream()
                 .map(file -> file.getFileName().toString().replace(".java", ""))

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The id of section 0. */
+/** Tests the encoding, ordering, signing and validation of transaction IDs (section 0 of the rules). */
 @Tag("D1")
 class TransactionIdTest {
 
@@ -33,7 +33,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void bytesAreGroupIncarnationTermSequenceTagAndCode_bigEndian() {
+    void encodesGroupIncarnationTermSequenceAndTagInBigEndianOrder() {
         byte[] bytes = TransactionId.issue(BIRTH, Protocol.PAXOS_COMMIT, 0x12_3456, Births.KEY)
                 .toByteArray();
         ByteBuffer expected = ByteBuffer.allocate(21);
@@ -70,7 +70,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void whatIsWrittenIsReadAsTheSameId() {
+    void roundTripsThroughTextAndBytes() {
         Random random = new Random(2);
         for (int i = 0; i < 1_000; i++) {
             TransactionId id = issue(randomBirth(random), random.nextInt());
@@ -80,7 +80,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void idsOfAnIncarnationSortByBirthAsTextAndAsIds() {
+    void idsAndTheirTextSortByTermThenSequenceNumber() {
         long[] numbers = {0, 1, 2, 31, 32, 1023, 1024, Integer.MAX_VALUE, Integer.MAX_VALUE + 1L, MAX_INT};
         List<TransactionId> byBirth = Arrays.stream(numbers)
                 .boxed()
@@ -92,7 +92,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void idsSortAlikeAsIdsAsBytesAndAsText() {
+    void idsBytesAndTextHaveTheSameSortOrder() {
         Random random = new Random(3);
         List<TransactionId> ids = Stream.generate(() -> issue(randomBirth(random), random.nextInt()))
                 .limit(2_000)
@@ -104,7 +104,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void twoIdsOfOneBirthDifferByTheirRandomBits() {
+    void idsThatDifferOnlyInTheirRandomBitsAreNotEqual() {
         assertThat(issue(BIRTH, 1)).isNotEqualTo(issue(BIRTH, 2));
     }
 
@@ -114,7 +114,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void codeIsTheTruncatedHmacOverAllThatComesBefore() throws Exception {
+    void lastFourBytesAreTheTruncatedHmacOfThePrecedingBytes() throws Exception {
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(Births.KEY.toByteArray(), "HmacSHA256"));
         byte[] bytes = issue(BIRTH, 99).toByteArray();
@@ -123,7 +123,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void everyChangedBitMakesAnIdFalse() {
+    void verificationFailsIfAnyBitIsFlipped() {
         TransactionId genuine = Births.born(7, 8);
         assertThat(genuine.isGenuine(Births.KEY)).isTrue();
         for (int bit = 0; bit < 200; bit++) {
@@ -138,13 +138,13 @@ class TransactionIdTest {
     }
 
     @Test
-    void anIdOfAnotherKeyIsFalse() {
+    void verificationFailsWithADifferentKey() {
         assertThat(Births.born(7, 8).isGenuine(new IncarnationKey(new byte[32])))
                 .isFalse();
     }
 
     @Test
-    void upperBoundIsAtOrAboveEveryIdBornThereOrBeforeAndBelowEveryLaterOne() {
+    void upperBoundSeparatesIdsUpToATermAndSequenceNumberFromLaterIds() {
         String bound = TransactionId.upperBound(new Birth(3, -5, 9, 100));
         for (Protocol protocol : Protocol.values()) {
             for (int random : new int[] {0, 1, 0x2a_aaaa, 0x3f_ffff}) {
@@ -183,14 +183,14 @@ class TransactionIdTest {
                 "000000000000000000000000000000000000000\u0661",
                 "-000000000000000000000000000000000000000"
             })
-    void whatIsNoIdIsMalformed(String text) {
+    void rejectsTextWithAWrongLengthOrInvalidCharacters(String text) {
         assertThatExceptionOfType(MalformedTransactionIdException.class)
                 .isThrownBy(() -> TransactionId.parse(text))
                 .withMessageContaining("transaction ID");
     }
 
     @Test
-    void anIdOfAnUnknownProtocolIsMalformed() {
+    void rejectsAnUnknownProtocolCode() {
         byte[] bytes = Births.born(1, 1).toByteArray();
         bytes[18] |= (byte) 0xc0;
         assertThatExceptionOfType(MalformedTransactionIdException.class).isThrownBy(() -> TransactionId.ofBytes(bytes));
@@ -198,13 +198,13 @@ class TransactionIdTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 24, 26})
-    void anotherNumberOfBytesIsMalformed(int length) {
+    void rejectsAByteArrayOfTheWrongLength(int length) {
         assertThatExceptionOfType(MalformedTransactionIdException.class)
                 .isThrownBy(() -> TransactionId.ofBytes(new byte[length]));
     }
 
     @Test
-    void whatDoesNotFitAnIdIsNoBirth() {
+    void rejectsAGroupTermOrSequenceNumberThatIsOutOfRange() {
         assertThatIllegalArgumentException().isThrownBy(() -> new Birth(0x1_0000, 1, 1, 1));
         assertThatIllegalArgumentException().isThrownBy(() -> new Birth(-1, 1, 1, 1));
         assertThatIllegalArgumentException().isThrownBy(() -> new Birth(1, 1, MAX_INT + 1, 1));
@@ -213,13 +213,13 @@ class TransactionIdTest {
     }
 
     @Test
-    void theKeyIsNeverShown() {
+    void signingKeyDoesNotRevealItsSecretInToString() {
         String secret = new String(Births.KEY.toByteArray(), StandardCharsets.US_ASCII);
         assertThat(Births.KEY.toString()).doesNotContain(secret).doesNotContain(secret.substring(0, 8));
     }
 
     @Test
-    void theKeyDoesNotShareItsBytes() {
+    void signingKeyCopiesItsBytesDefensively() {
         byte[] bytes = new byte[32];
         IncarnationKey key = new IncarnationKey(bytes);
         TransactionId id = TransactionId.issue(BIRTH, Protocol.TWO_PHASE, 0, key);
@@ -231,7 +231,7 @@ class TransactionIdTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 31, 33})
-    void aKeyHasThirtyTwoBytes(int length) {
+    void rejectsASigningKeyThatIsNot32BytesLong(int length) {
         assertThatIllegalArgumentException().isThrownBy(() -> new IncarnationKey(new byte[length]));
     }
 

@@ -19,6 +19,10 @@ import java.util.function.UnaryOperator;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how join, drain, remove and resize requests change the catalog of nodes and replicas, and that unsafe requests
+ * are rejected.
+ */
 class ClusterRequestsTest {
 
     private static final Catalog THREE = cluster(3, 2, 3);
@@ -61,7 +65,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void aRepeatedRequestChangesNothingAtAnyStep() {
+    void everyRequestIsIdempotentAtEveryStepOfTheResultingChange() {
         assertIdempotent(THREE, catalog -> ClusterRequests.register(catalog, node("n4")));
         assertIdempotent(FOUR, catalog -> drain(catalog, "n1"));
         assertIdempotent(settle(DRAINING), catalog -> ClusterRequests.cancelDrain(catalog, "n1"));
@@ -95,7 +99,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void onlyASingleNodeMayChangeItsRaftAddress() {
+    void raftAddressCanChangeOnlyInASingleNodeCluster() {
         ClusterNode moved = new ClusterNode("n1", "n1", "http://n1", "other:1", null, State.ACTIVE);
 
         assertThat(join(cluster(1, 1, 3), moved).nodes()).containsExactly(moved);
@@ -147,7 +151,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void aNewGroupIsFoundedOnAllItsReplicasAndHasNoSlots() {
+    void newGroupStartsOnAllItsReplicasWithoutSlots() {
         Catalog resized = resize(THREE, 3, 3);
         List<String> all = List.of("n1", "n2", "n3");
 
@@ -156,7 +160,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void aNewGroupWhoseOnlyNodeIsLostIsFoundedElsewhere() {
+    void newGroupIsCreatedOnAnotherNodeIfItsOnlyNodeIsLost() {
         Catalog resized = resize(cluster(2, 1, 1), 2, 1);
         List<String> first = resized.groups().getFirst().nodes();
 
@@ -166,7 +170,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void drainingANodeReversesAnAdditionToIt() {
+    void drainingANodeRevertsAPendingReplicaAdditionOnThatNode() {
         Catalog adding = with(FOUR, List.of("n1", "n2", "n3"), List.of("n2", "n3", "n4"), new Change(1, "n4", true));
 
         assertThat(drain(adding, "n4").groups().getFirst().change())
@@ -174,7 +178,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void losingAnotherNodeRenewsAChange() {
+    void pendingReplicaAdditionIsReissuedWithANewEpochWhenAnotherNodeIsLost() {
         Catalog adding = with(FOUR, List.of("n1", "n2", "n3"), List.of("n2", "n3", "n4"), new Change(1, "n4", true));
 
         assertThat(force(adding, "n2").groups().getFirst().change())

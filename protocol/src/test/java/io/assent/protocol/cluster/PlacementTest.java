@@ -20,18 +20,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests how the replicas of Raft groups are assigned to nodes and zones as nodes join and drain. */
 class PlacementTest {
 
     /** The expected values were computed independently, with the formula of the releases. */
     @Test
-    void aConfiguredClusterHasThePlacementOfTheReleases() {
+    void initialPlacementMatchesEarlierReleases() {
         assertThat(targets(cluster(5, 8, 3)))
                 .map(nodes -> String.join("", nodes))
                 .containsExactly("n2n3n4", "n3n4n5", "n2n3n4", "n2n3n5", "n1n2n3", "n1n2n3", "n2n3n5", "n1n3n5");
     }
 
     @Test
-    void aConfiguredClusterIgnoresZones() {
+    void initialPlacementIgnoresZones() {
         List<ClusterNode> nodes = IntStream.rangeClosed(1, 5)
                 .mapToObj(i -> node("n" + i, "z" + i % 2))
                 .toList();
@@ -53,14 +54,14 @@ class PlacementTest {
 
     @ParameterizedTest
     @CsvSource({"3, 4", "3, 16", "4, 64", "9, 100", "99, 256", "999, 1024"})
-    void aJoiningNodeGetsItsShareAndNothingElseMoves(int nodes, int groups) {
+    void joiningNodeGetsItsShareOfReplicasAndNoOtherReplicaMoves(int nodes, int groups) {
         Catalog before = cluster(nodes, groups, 3);
 
         assertJoinMovesOnlyTheShare(before, node("new"));
     }
 
     @Test
-    void randomJoinsAndDrainsMoveOnlyWhatTheyMustAndKeepOneReplicaPerZone() {
+    void randomJoinsAndDrainsMoveOnlyNecessaryReplicasAndKeepOneReplicaPerZone() {
         for (int seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             boolean zoned = seed % 2 == 0;

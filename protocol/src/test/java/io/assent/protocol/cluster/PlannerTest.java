@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the order and preconditions of the steps that move replicas, hash slots and leaders between nodes. */
 class PlannerTest {
 
     private static final Catalog GROWING = join(join(cluster(1, 2, 3), node("n2")), node("n3"));
@@ -54,7 +55,7 @@ class PlannerTest {
 
     @Test
     @Tag("E1")
-    void aLostReplicaIsRemovedFirstAndItsNodeLast() {
+    void removesALostReplicaBeforeAddingItsReplacementAndThenRemovesTheNode() {
         Catalog four = cluster(4, 1, 3).withGroups(List.of(GroupPlacement.on(List.of("n1", "n2", "n3"))));
         Catalog lost =
                 ClusterRequests.remove(four, "n2", true, survey(four, "n2")).withNextEpoch();
@@ -118,7 +119,7 @@ class PlannerTest {
     }
 
     @Test
-    void aNodeWithoutDiskSpaceReceivesNothing() {
+    void addsNoReplicaToANodeWithoutEnoughDiskSpace() {
         Survey full = new Survey(Catalogs.reports(GROWING, 100));
 
         assertThat(Planner.next(GROWING, full)).isEmpty();
@@ -138,7 +139,7 @@ class PlannerTest {
     }
 
     @Test
-    void oneGroupKeepsOnlyItsShareForEveryNumberOfGroups() {
+    void growingFromOneGroupLeavesThatGroupAnEqualShareOfSlots() {
         Catalog catalog = cluster(1, 1, 1);
         for (int groups = 1; groups <= Catalog.MAX_GROUPS; groups++) {
             Catalog resized = catalog.withGroups(
@@ -163,7 +164,7 @@ class PlannerTest {
 
     @Test
     @FullTierTest
-    void theLargestNumbersOfGroupsGetEqualShares() {
+    void slotsStayEvenlySpreadUpToTheMaximumNumberOfGroups() {
         assertGrowsEvenly(assertGrowsEvenly(cluster(1, 1, 1), 1_000), Catalog.MAX_GROUPS);
     }
 
@@ -186,7 +187,7 @@ class PlannerTest {
     }
 
     @Test
-    void slotsMoveOnlyAfterTheReplicas() {
+    void slotsMoveOnlyAfterAllReplicaChangesAreComplete() {
         Catalog both = ClusterRequests.resize(GROWING, 4, 3, survey(GROWING)).withNextEpoch();
 
         assertThat(Catalogs.steps(both))
@@ -197,7 +198,7 @@ class PlannerTest {
 
     @ParameterizedTest
     @CsvSource({"3, 1", "3, 4", "3, 16", "5, 16", "5, 64"})
-    void leadersSpreadEvenlyAndThenStay(int nodes, int groups) {
+    void movesLeadersUntilTheyAreEvenlySpreadAndThenStops(int nodes, int groups) {
         Catalog catalog = cluster(nodes, groups, 3);
         SortedMap<Integer, String> leaders = new TreeMap<>(survey(catalog).leaders());
 

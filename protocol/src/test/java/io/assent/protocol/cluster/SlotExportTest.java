@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Moves slots between the states of two groups. */
+/** Tests moving hash slots and their idempotency keys from one Raft group to another, in pages of two keys. */
 class SlotExportTest {
 
     private static final SlotRange ALL = new SlotRange(0, SlotRange.SLOTS - 1);
@@ -85,7 +85,7 @@ class SlotExportTest {
 
     @Test
     @Tag("E6")
-    void aLateReleaseDoesNotGiveUpSlotsThatHaveReturned() {
+    void ignoresADuplicateReleaseAfterTheSlotsHaveMovedBack() {
         source.apply(new LogRecord.Released(WHOLE), 1);
         source.apply(new LogRecord.Imported(new SlotPart(6, ALL), null, List.of(), true), 1);
 
@@ -95,7 +95,7 @@ class SlotExportTest {
     }
 
     @Test
-    void aMoveIsCompleteOnceItsSourceHasStartedALaterOne() {
+    void oldMoveHasNothingToExportOnceTheSourceStartsALaterMove() {
         source.apply(new LogRecord.Released(new SlotPart(6, new SlotRange(0, 0))), 1);
 
         assertThat(export.released()).isEmpty();
@@ -104,7 +104,7 @@ class SlotExportTest {
 
     @Test
     @Tag("E7")
-    void aPageAfterAGapIsIgnored() {
+    void ignoresAPageOfKeysIfThePreviousPageIsMissing() {
         List<LogRecord.Imported> pages = pages(WHOLE);
 
         target.apply(pages.get(0), 1);
@@ -117,7 +117,7 @@ class SlotExportTest {
 
     @Test
     @Tag("E7")
-    void aLatePageDoesNotAcquireSlotsThatHaveMovedOn() {
+    void duplicateImportDoesNotReacquireSlotsThatWereReleasedSince() {
         pages(WHOLE).forEach(page -> target.apply(page, 1));
         target.apply(new LogRecord.Released(new SlotPart(6, ALL)), 1);
 
@@ -129,7 +129,7 @@ class SlotExportTest {
 
     @Test
     @Tag("E8")
-    void anImportedKeyExpiresOnlyWithTheHorizonOfItsHomeGroup() {
+    void importedKeyExpiresOnlyWithTheRetentionOfItsOriginalGroup() {
         pages(WHOLE).forEach(page -> target.apply(page, 1));
         Horizon far = new Horizon(2, 0);
 

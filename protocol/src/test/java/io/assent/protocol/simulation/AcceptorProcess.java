@@ -15,10 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/**
- * The acceptor on one coordinator node, and its disk: what is not flushed when the node dies is lost, or some of it,
- * or torn.
- */
+/** Simulates a node's acceptor and its disk. A crash can lose or tear records that have not been flushed. */
 final class AcceptorProcess {
 
     private static final int GROUP = 0;
@@ -49,21 +46,21 @@ final class AcceptorProcess {
         return id;
     }
 
-    /** Answers when everything that it has recorded until now is on the disk. */
-    void receive(AcceptorId addressed, AcceptorRequest request, Consumer<AcceptorReply> answer) {
+    /** Handles a request, and replies once all records so far have been flushed. */
+    void receive(AcceptorId addressed, AcceptorRequest request, Consumer<AcceptorReply> response) {
         if (!up) {
             return;
         }
-        Acceptor.Step step = world.seams().accept(acceptor, addressed, request);
+        Acceptor.Step step = world.hooks().accept(acceptor, addressed, request);
         AcceptorRecord record = step.record();
         if (record != null) {
             acceptor.apply(record);
             unflushed.add(record);
-            world.nemesis().writerMayDie(world.placeOf(id));
+            world.injector().writerMayDie(world.placeOf(id));
         }
         waiting.add(() -> {
-            PaxosWords.trace(world, world.placeOf(id), request, step.reply());
-            answer.accept(step.reply());
+            PaxosTraceFormatter.trace(world, world.placeOf(id), request, step.reply());
+            response.accept(step.reply());
         });
         if (!flushing) {
             flushing = true;
@@ -101,7 +98,7 @@ final class AcceptorProcess {
         }
     }
 
-    /** The node dies while what waits to be flushed is written, as one record: it counts as a whole or not at all. */
+    /** Simulates a crash during the write of a batch, which survives either completely or not at all. */
     private void tear() {
         disk.write(AcceptorRecordCodec.encode(unflushed));
         if (disk.tear(scheduler)) {
@@ -113,13 +110,13 @@ final class AcceptorProcess {
 
     void crash() {
         if (!unflushed.isEmpty()) {
-            if (world.swarm().faults().torn()) {
+            if (world.config().faults().torn()) {
                 tear();
             } else {
                 flush(scheduler.below(unflushed.size() + 1));
             }
         }
-        if (world.seams().forgetsPromises()) {
+        if (world.hooks().forgetsPromises()) {
             lose();
         }
         life++;
@@ -132,7 +129,7 @@ final class AcceptorProcess {
         up = true;
         acceptor = new Acceptor(id, GROUP);
         disk.read().forEach(batch -> AcceptorRecordCodec.decode(batch).forEach(acceptor::apply));
-        if (disk.isTorn() && world.seams().cutsTornEnds()) {
+        if (disk.isTorn() && world.hooks().cutsTornEnds()) {
             world.trace().moment("an acceptor's torn record is cut off");
             disk.cut();
         }
@@ -149,7 +146,7 @@ final class AcceptorProcess {
         durable = new Acceptor(id, GROUP);
     }
 
-    /** Somebody deletes the directory; the node is down. */
+    /** Deletes the acceptor's storage while the node is down. */
     void wipe() {
         lose();
         wiped = true;

@@ -7,15 +7,15 @@ import io.assent.protocol.participant.Work;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A business call, or its repetition.
+ * A simulated business call.
  *
- * @param token of the branch at the called participant, if the caller knows it and tells
- * @param effect what it changes, or null when it only reads
- * @param units how many units of work it is made of; none when it does not touch the branch
- * @param prepareNow whether the vote is wanted with the answer
- * @param timeout how long the branch may work at most
- * @param proven whether the caller says that answers on this path have lately named their branches
- * @param redirects whether the answer sends the caller elsewhere, which may happen below the initiator
+ * @param token the token of the called participant's branch, if the caller sends it
+ * @param effect the change to make, or null for a read
+ * @param units the number of units of work; 0 if the call does not use the branch
+ * @param prepareNow whether the response should include a vote
+ * @param timeout the longest time for which the branch may work
+ * @param proven whether the caller states that recent responses on this path had the branch header
+ * @param redirects whether the response is a redirect, which the HTTP client follows transparently
  */
 record Call(
         TransactionId transaction,
@@ -28,34 +28,34 @@ record Call(
         boolean redirects) {
 
     /**
-     * The answer.
+     * The response to a call.
      *
-     * @param work of the branch that its field names; null when the call was refused, or has touched none
-     * @param field whether there is such a field, be it one that names nothing
+     * @param work the work in the branch header; null if the call was rejected or used no branch
+     * @param hasHeader whether the branch header is present, even if it is empty
      */
-    record Answer(
+    record Response(
             boolean good,
             @Nullable Refusal refusal,
             @Nullable Work work,
             @Nullable Vote vote,
-            boolean field) {
+            boolean hasHeader) {
 
-        Answer(boolean good, @Nullable Refusal refusal, @Nullable Work work, @Nullable Vote vote) {
+        Response(boolean good, @Nullable Refusal refusal, @Nullable Work work, @Nullable Vote vote) {
             this(good, refusal, work, vote, true);
         }
 
-        /** What is left of it behind a gateway that drops what it does not know. */
-        Answer withoutField() {
-            return new Answer(good, refusal, null, null, false);
+        /** Returns the response after a gateway has dropped the branch header. */
+        Response withoutHeader() {
+            return new Response(good, refusal, null, null, false);
         }
     }
 
-    /** The call that a service in the middle makes for it; which of its calls is the last one it cannot know. */
+    /** Returns the call that an intermediary forwards. It requests no vote, because more calls may follow. */
     Call passedOn(boolean nowProven) {
         return new Call(transaction, null, effect, units, false, timeout, nowProven, false);
     }
 
-    /** The same call where a redirect leads: the headers go with it, the body perhaps. */
+    /** Returns the call to a redirect's target. It keeps the headers, but may lose the body. */
     Call redirected(boolean sameParticipant, Database.@Nullable Effect again, int newUnits) {
         return new Call(transaction, sameParticipant ? token : null, again, newUnits, false, timeout, proven, false);
     }

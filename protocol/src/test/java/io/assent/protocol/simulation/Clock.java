@@ -1,8 +1,8 @@
 package io.assent.protocol.simulation;
 
 /**
- * The clocks of one process. The wall clock differs from that of others and may jump; the monotonic clock, by which
- * a process waits, never does, but may run faster or slower than others'.
+ * Simulates the clocks of one process. The wall clock has an offset and can jump. The monotonic clock, which measures
+ * timeouts, never jumps but can run fast or slow.
  */
 final class Clock {
 
@@ -18,12 +18,12 @@ final class Clock {
         this.offset = offset;
     }
 
-    /** What the wall clock shows. */
+    /** Returns the wall clock time. */
     long wall() {
         return START + scheduler.now() + offset + jumped;
     }
 
-    /** Sets the wall clock so far before or behind the true time; whether it goes forwards by that. */
+    /** Sets the error of the wall clock, and returns whether the clock jumped forwards. */
     boolean set(long wrong) {
         boolean forwards = wrong > jumped;
         jumped = wrong;
@@ -34,7 +34,7 @@ final class Clock {
         rate = newRate;
     }
 
-    /** How long it really takes until the monotonic clock has moved by this much. */
+    /** Converts a duration on this monotonic clock to simulation time. */
     long lasts(long time) {
         return rate == 1 ? time : Math.round(time / rate);
     }
@@ -43,7 +43,7 @@ final class Clock {
         return rate != 1;
     }
 
-    /** The wall clock is set right, and the monotonic clock runs as it should. */
+    /** Undoes jumps and drift. */
     void heal() {
         jumped = 0;
         rate = 1;

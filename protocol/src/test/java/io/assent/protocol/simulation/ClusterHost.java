@@ -4,6 +4,7 @@ import io.assent.protocol.cluster.GroupReport;
 import io.assent.protocol.cluster.NodeReport;
 import io.assent.protocol.cluster.Planner;
 import io.assent.protocol.cluster.ReplicaChange;
+import io.assent.protocol.cluster.Survey;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.ClusterVersion;
@@ -146,7 +147,7 @@ final class ClusterHost {
             return;
         }
         reports.values().removeIf(received -> scheduler.now() - received.at() > REPORT_LIFETIME);
-        var survey = new io.assent.protocol.cluster.Survey(cluster.mutant.reports(
+        var survey = new Survey(cluster.mutant.reports(
                 latest, reports.values().stream().map(Received::report).toList()));
         Planner.next(latest, survey).ifPresent(next -> first.submit(leader, new LogRecord.CatalogChanged(next)));
         Optional<Map.Entry<Integer, String>> move = Optional.empty();

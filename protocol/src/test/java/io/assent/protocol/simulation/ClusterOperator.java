@@ -3,6 +3,7 @@ package io.assent.protocol.simulation;
 import io.assent.protocol.cluster.ClusterRequests;
 import io.assent.protocol.cluster.NodeReport;
 import io.assent.protocol.cluster.Planner;
+import io.assent.protocol.cluster.Survey;
 import io.assent.protocol.cluster.UnsafeRequestException;
 import io.assent.protocol.simulation.ChangingReplica.Entry;
 import io.assent.protocol.state.Catalog;
@@ -74,8 +75,8 @@ final class ClusterOperator {
         return joining.isEmpty() && dead.isEmpty();
     }
 
-    private static io.assent.protocol.cluster.Survey survey(List<NodeReport> reports) {
-        return new io.assent.protocol.cluster.Survey(reports);
+    private static Survey survey(List<NodeReport> reports) {
+        return new Survey(reports);
     }
 
     private void request(BiFunction<Catalog, List<NodeReport>, Catalog> request) {
@@ -108,7 +109,7 @@ final class ClusterOperator {
                 && catalog.nodesIn(ClusterNode.State.ACTIVE).stream().anyMatch(survives)
                 && cluster.groups.stream().allMatch(group -> tolerates(group, victim, survives))) {
             cluster.reachIf(!Planner.isSettled(catalog), "a node was destroyed during a change");
-            cluster.stopForGood(victim);
+            cluster.stopPermanently(victim);
         }
     }
 

@@ -64,7 +64,7 @@ final class ClusterSimulation {
         scheduler = new Scheduler(seed);
         operator = new ClusterOperator(this);
         double loss = pick(List.of(0.0, 0.03, 0.15));
-        network = new Network(scheduler, new Swarm.Wire(loss, 0.05, 0.03, 1, scheduler.between(3, 30)), MAX_NODES);
+        network = new Network(scheduler, new RunConfig.NetworkConfig(loss, 0.05, 0.03, 1, scheduler.between(3, 30)), MAX_NODES);
         zones = scheduler.chance(0.3);
         List<ClusterNode> nodes = IntStream.range(0, pick(List.of(1, 1, 3, 4)))
                 .mapToObj(this::nodeAt)
@@ -241,7 +241,7 @@ final class ClusterSimulation {
                         node.state() == ClusterNode.State.LOST
                                 ? "a lost node was removed"
                                 : "a drained node was removed");
-                scheduler.after(0, "exit", () -> stopForGood(host(node.id())));
+                scheduler.after(0, "exit", () -> stopPermanently(host(node.id())));
             }
         }
         for (int number = 0; number < previous.groups().size(); number++) {
@@ -271,7 +271,7 @@ final class ClusterSimulation {
         }
     }
 
-    void stopForGood(ClusterHost host) {
+    void stopPermanently(ClusterHost host) {
         log(() -> host.id + " stops permanently");
         host.crash();
         host.gone = true;

@@ -16,7 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the {@link ClusterSimulation}. {@code -Dassent.cluster.seed=17} runs only that seed and prints its trace, with a
+ * Tests that the invariants hold while a simulated cluster changes its nodes and groups under faults.
+ *
+ * <p>{@code -Dassent.cluster.seed=17} runs only that seed of the {@link ClusterSimulation} and prints its trace, with a
  * rule removed if {@code -Dassent.cluster.mutant} names one.
  */
 @Tag("E2")
@@ -71,7 +73,7 @@ class ClusterSimulationTest {
     }
 
     @Test
-    void aSeedRepeatsItsRun() {
+    void sameSeedProducesTheSameTrace() {
         List<String> first = new ArrayList<>();
         List<String> second = new ArrayList<>();
 
@@ -83,7 +85,7 @@ class ClusterSimulationTest {
 
     @Test
     @SystemTest
-    void moreSeedsReachEverySituation() {
+    void additionalSeedsCoverEveryListedRareSituation() {
         Set<String> reached = run(DEFAULT_SEEDS + 1, SYSTEM_SEEDS);
         for (int seed = DEFAULT_SEEDS + SYSTEM_SEEDS + 1;
                 seed < MAX_SEARCH && !reached.containsAll(SITUATIONS);
@@ -103,7 +105,7 @@ class ClusterSimulationTest {
     @ParameterizedTest
     @SystemTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void aMutantBreaksItsInvariant(ClusterMutant mutant) {
+    void removingARuleViolatesTheExpectedInvariant(ClusterMutant mutant) {
         assertThat(LongStream.range(mutant.firstSeed, mutant.firstSeed + MAX_SEARCH)
                         .anyMatch(seed -> breaks(mutant, seed)))
                 .as("%s breaks %s", mutant, mutant.invariant)

@@ -25,19 +25,19 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Decorators that drop a rule of the coordinators: of the log, the leader, or who answers. */
+/** Mutants that each remove a rule of the log, the leader or outcome lookups. */
 final class CoordinatorMutants {
 
     private CoordinatorMutants() {}
 
-    static final class WaitsForAnyClock extends Seams {
+    static final class WaitsForAnyClock extends Hooks {
         @Override
         long deadline(OpenTransaction open, long now) {
             return open.deadline() == 0 ? now : open.deadline();
         }
     }
 
-    static final class NoFence extends Seams {
+    static final class NoFence extends Hooks {
         @Override
         List<ApplyResult> apply(GroupState state, List<LogRecord> records, long author, long entryTerm) {
             return super.apply(state, records, entryTerm, entryTerm);
@@ -54,22 +54,22 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class AbsentMeansAborted extends Seams {
+    static final class AbsentMeansAborted extends Hooks {
         @Override
         OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
-            OutcomeReader.Result answer = super.read(state, table, id);
+            OutcomeReader.Result response = super.read(state, table, id);
             boolean absent = state.founded() != null && state.read(id) instanceof TransactionStatus.Absent;
             boolean here = table != null && table.contains(id);
-            return answer.status() == Status.PENDING && absent && !here
+            return response.status() == Status.PENDING && absent && !here
                     ? new OutcomeReader.Result(Status.ABORTED, null, List.of())
-                    : answer;
+                    : response;
         }
     }
 
-    static final class TimeoutMeansAborted extends Seams {
+    static final class TimeoutMeansAborted extends Hooks {
         @Override
         @Nullable
-        ApplyResult factOfUnknown(LogRecord record) {
+        ApplyResult presumedResult(LogRecord record) {
             return record instanceof LogRecord.Decided ? Known.DEAD : null;
         }
     }
@@ -86,7 +86,7 @@ final class CoordinatorMutants {
         return new Step(more.next(), append, send, ask, step.refusal());
     }
 
-    static final class CommitBeforeApply extends Seams {
+    static final class CommitBeforeApply extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
@@ -99,7 +99,7 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class AbortBeforeApply extends Seams {
+    static final class AbortBeforeApply extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
@@ -112,7 +112,7 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class SendingMeansAcknowledged extends Seams {
+    static final class SendingMeansAcknowledged extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
@@ -126,7 +126,7 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class OnePhasePresumedAborted extends Seams {
+    static final class OnePhasePresumedAborted extends Hooks {
         @Override
         Step takeOver(OpenTransaction open, Origin origin, Place place) {
             Step step = super.takeOver(open, origin, place);
@@ -141,29 +141,29 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class ReadOnlyMembersCommit extends Seams {
+    static final class ReadOnlyMembersCommit extends Hooks {
         @Override
-        Status forBranch(OutcomeReader.Result answer, String participant) {
-            boolean member = answer.members().stream()
+        Status forBranch(OutcomeReader.Result response, String participant) {
+            boolean member = response.members().stream()
                     .anyMatch(m -> m.participant().equals(participant) && m.vote() == Vote.READ_ONLY);
-            return answer.status() == Status.COMMITTED && member
+            return response.status() == Status.COMMITTED && member
                     ? Status.COMMITTED
-                    : super.forBranch(answer, participant);
+                    : super.forBranch(response, participant);
         }
     }
 
-    static final class OutsidersCommit extends Seams {
+    static final class OutsidersCommit extends Hooks {
         @Override
-        Status forBranch(OutcomeReader.Result answer, String participant) {
+        Status forBranch(OutcomeReader.Result response, String participant) {
             boolean member =
-                    answer.members().stream().anyMatch(m -> m.participant().equals(participant));
-            return answer.status() == Status.COMMITTED && !member
+                    response.members().stream().anyMatch(m -> m.participant().equals(participant));
+            return response.status() == Status.COMMITTED && !member
                     ? Status.COMMITTED
-                    : super.forBranch(answer, participant);
+                    : super.forBranch(response, participant);
         }
     }
 
-    static final class EmptiedTable extends Seams {
+    static final class EmptiedTable extends Hooks {
         @Override
         void deposed(Map<TransactionId, ?> table) {
             table.clear();
@@ -171,7 +171,7 @@ final class CoordinatorMutants {
     }
 
     /** Reports ABORTED for an ID of which the leader has no record yet, as if it had been leased without being begun. */
-    static final class UnusedIdIsAbsent extends Seams {
+    static final class UnusedIdIsAbsent extends Hooks {
         @Override
         OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
             return super.read(
@@ -186,7 +186,7 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class AbortOfAbsentIgnored extends Seams {
+    static final class AbortOfAbsentIgnored extends Hooks {
         @Override
         ApplyResult apply(GroupState state, LogRecord record, long entryTerm) {
             boolean ignored = record instanceof LogRecord.Aborted aborted
@@ -196,7 +196,7 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class OwnedMeansDead extends Seams {
+    static final class OwnedMeansDead extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             return event instanceof CoordinatorEvent.Applied applied
@@ -207,8 +207,8 @@ final class CoordinatorMutants {
         }
     }
 
-    /** The same record does something on one replica and nothing on another. */
-    static final class OriginSkips extends Seams {
+    /** Skips some decisions on a single replica, so that the replicas diverge. */
+    static final class OriginSkips extends Hooks {
         private int decisions;
 
         @Override
@@ -218,7 +218,7 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class RefusedBeginLeavesNothing extends Seams {
+    static final class RefusedBeginLeavesNothing extends Hooks {
         @Override
         ApplyResult apply(GroupState state, LogRecord record, long entryTerm) {
             if (record instanceof LogRecord.Enrolled enrolled && enrolled.key() != null) {
@@ -232,14 +232,14 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class TermOfTheNode extends Seams {
+    static final class TermOfTheNode extends Hooks {
         @Override
         long birthTerm(long own, long seen) {
             return seen;
         }
     }
 
-    static final class SilenceMeansYes extends Seams {
+    static final class SilenceMeansYes extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             if (event instanceof CoordinatorEvent.TimerFired && role.phase() == Phase.PREPARING) {
@@ -254,14 +254,14 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class DispatchedMeansOver extends Seams {
+    static final class DispatchedMeansOver extends Hooks {
         @Override
         boolean leaves(CoordinatorRole role) {
             return super.leaves(role) || role.phase() == Phase.DECIDING;
         }
     }
 
-    static final class OutcomeOverlooked extends Seams {
+    static final class OutcomeOverlooked extends Hooks {
         @Override
         OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
             boolean overlooked =
@@ -272,24 +272,24 @@ final class CoordinatorMutants {
         }
     }
 
-    static final class ForgottenMeansAborted extends Seams {
+    static final class ForgottenMeansAborted extends Hooks {
         @Override
         OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
-            OutcomeReader.Result answer = super.read(state, table, id);
-            return answer.status() == Status.EXPIRED
+            OutcomeReader.Result response = super.read(state, table, id);
+            return response.status() == Status.EXPIRED
                     ? new OutcomeReader.Result(Status.ABORTED, null, List.of())
-                    : answer;
+                    : response;
         }
     }
 
-    static final class BeginToldEarly extends Seams {
+    static final class EarlyBeginReply extends Hooks {
         @Override
         boolean awaitsKeyedBegin() {
             return false;
         }
     }
 
-    static final class EnrolledLeftAlone extends Seams {
+    static final class EnrolledLeftAlone extends Hooks {
         @Override
         boolean claims(OpenTransaction open) {
             return open.phase() != OpenTransaction.Phase.ENROLLED;

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One coordinator: its replica of the log, the leader that runs on it, and what it answers to anybody who asks. */
+/** Simulates a coordinator node: its replica of the log, its leader process and its request handling. */
 final class CoordinatorNode {
 
     private final Replica replica;
@@ -64,8 +64,8 @@ final class CoordinatorNode {
         return replica.up && present != null && present.isAlive() && replica.ready && present.term == replica.term;
     }
 
-    /** Whether a leader of an earlier term goes on here, because it has not noticed yet. */
-    boolean isHaunted() {
+    /** Returns whether a deposed leader is still running on this node. */
+    boolean hasDeposedLeader() {
         return replica.up && !replica.leading && !lingering.isEmpty();
     }
 
@@ -79,7 +79,7 @@ final class CoordinatorNode {
         return present == null || !present.isAlive() || present.isIdle();
     }
 
-    /** What its leader has in hand, in words. */
+    /** Describes the leader's open transactions for a failure message. */
     String busyWith() {
         LeaderProcess present = leader;
         return present == null ? "" : present.toString();
@@ -88,7 +88,7 @@ final class CoordinatorNode {
     // The log.
 
     boolean submit(byte[] payload, Replica.Submission submission) {
-        world.nemesis().writerMayDie(id());
+        world.injector().writerMayDie(id());
         return world.raft().submit(replica, payload, submission);
     }
 
@@ -97,7 +97,7 @@ final class CoordinatorNode {
         Payload payload = Payload.of(entry.payload(), entry.term());
         List<LogRecord> records = payload.records();
         Horizon horizon = state.horizon();
-        List<ApplyResult> facts = world.seams().apply(state, records, payload.term(), entry.term());
+        List<ApplyResult> facts = world.hooks().apply(state, records, payload.term(), entry.term());
         if (!state.horizon().equals(horizon)) {
             world.trace().moment("horizon moved");
             forgetAtAcceptor(state);
@@ -114,7 +114,7 @@ final class CoordinatorNode {
                         .line(
                                 name(),
                                 () -> "applies " + index + ": " + world.describe(records.get(at)) + " = "
-                                        + Words.of(facts.get(at)));
+                                        + TraceFormatter.of(facts.get(at)));
                 reached(records.get(i), entry.term());
             }
             if (records.get(i) instanceof LogRecord.Settled && facts.get(i) == ApplyResult.Known.APPLIED) {
@@ -137,7 +137,7 @@ final class CoordinatorNode {
 
     private void forgetAtAcceptor(GroupState state) {
         LogRecord.Founded founded = state.founded();
-        if (founded != null && world.swarm().mix().paxos() > 0) {
+        if (founded != null && world.config().mix().paxos() > 0) {
             AcceptorProcess acceptor = world.acceptor(id());
             acceptor.receive(
                     acceptor.id(),
@@ -201,13 +201,13 @@ final class CoordinatorNode {
         next.start();
     }
 
-    /** The replica does not lead any more; the leader's threads may notice later, or never. */
+    /** Handles the loss of leadership. The leader process may notice it only later. */
     void lost() {
         LeaderProcess old = leader;
         if (old != null) {
             world.trace().line(name(), () -> "leads no more");
             leave(old);
-            world.askSoon(this);
+            world.scheduleReads(this);
         }
     }
 
@@ -225,7 +225,7 @@ final class CoordinatorNode {
         world.scheduler().after(world.scheduler().between(0, linger), "leader notices", () -> replaced(old));
     }
 
-    /** A leader has learned that it leads no more: its table is replaced as a whole. */
+    /** Stops a leader that has noticed that it is deposed, and discards its whole table. */
     void replaced(LeaderProcess old) {
         old.retire();
         lingering.remove(old);
@@ -234,7 +234,7 @@ final class CoordinatorNode {
         }
     }
 
-    /** Dies, and of what it had not flushed {@code kept} entries survive, or, where writes tear, as many as chance has. */
+    /** Crashes the node. {@code kept} unflushed entries survive, or a random number if torn writes are enabled. */
     void crash(int kept) {
         world.trace().line(name(), () -> "is killed");
         LeaderProcess present = leader;
@@ -244,11 +244,11 @@ final class CoordinatorNode {
         new ArrayList<>(lingering).forEach(LeaderProcess::retire);
         lingering.clear();
         leader = null;
-        replica.crash(world.swarm().faults().torn() ? survivors() : kept);
+        replica.crash(world.config().faults().torn() ? survivors() : kept);
         world.acceptor(id()).crash();
     }
 
-    /** How many of the entries that were not flushed are whole on the disk; the first that is not may be there in part. */
+    /** Tears the unflushed entries at a random point, and returns how many remain intact. */
     private int survivors() {
         Journal tail = new Journal();
         replica.unflushed().forEach(entry -> tail.write(entry.toByteArray()));
@@ -262,37 +262,37 @@ final class CoordinatorNode {
         return whole;
     }
 
-    // Answers.
+    // Requests.
 
-    void begin(@Nullable String key, Protocol protocol, Consumer<@Nullable TransactionId> answer) {
+    void begin(@Nullable String key, Protocol protocol, Consumer<@Nullable TransactionId> response) {
         LeaderProcess present = leader;
         if (!replica.up || present == null || !present.isAlive()) {
-            answer.accept(null);
+            response.accept(null);
         } else {
-            present.begin(key, protocol, answer);
+            present.begin(key, protocol, response);
         }
     }
 
-    /** Hands a request to the leader that this node believes in. */
-    void ask(Consumer<LeaderProcess> request, TransactionId id, Consumer<Answer> answer) {
+    /** Passes a request to this node's leader process, or responds from the replicated state if there is none. */
+    void ask(Consumer<LeaderProcess> request, TransactionId id, Consumer<Response> response) {
         LeaderProcess present = leader;
         if (!replica.up) {
             return;
         }
         if (present == null || !present.isAlive()) {
-            answer.accept(answerFromState(id));
+            response.accept(responseFromState(id));
         } else {
             request.accept(present);
         }
     }
 
-    /** What this node can prove, from the leader's table if it has one, and its applied state. */
+    /** Reads an outcome from the leader's table, if there is one, and from the applied state. */
     OutcomeReader.Result outcome(TransactionId id) {
         LeaderProcess present = leader;
         LeaderProcess.Entry entry = present == null ? null : present.entry(id);
         Outcome outcome = entry == null ? null : entry.role().outcome();
         if (entry == null || outcome == null) {
-            return world.seams().read(state(), present, id);
+            return world.hooks().read(state(), present, id);
         }
         return outcome == Outcome.COMMITTED
                 ? new OutcomeReader.Result(
@@ -300,7 +300,7 @@ final class CoordinatorNode {
                 : new OutcomeReader.Result(Status.ABORTED, entry.role().reason(), List.of());
     }
 
-    /** Answers what came of a transaction; nothing when the node is down. */
+    /** Returns the status of a transaction, or null if the node is down. */
     @Nullable
     Status read(TransactionId id) {
         if (!replica.up) {
@@ -333,42 +333,42 @@ final class CoordinatorNode {
         }
     }
 
-    /** Answers what a branch is to do. */
+    /** Returns the outcome for one branch, or null if the node is down. */
     @Nullable
     Status lookUp(TransactionId id, String participant) {
         if (!replica.up) {
             return null;
         }
-        OutcomeReader.Result answer = outcome(id);
-        Status status = world.seams().forBranch(answer, participant);
-        if (answer.status() == Status.COMMITTED && status == Status.ABORTED) {
+        OutcomeReader.Result response = outcome(id);
+        Status status = world.hooks().forBranch(response, participant);
+        if (response.status() == Status.COMMITTED && status == Status.ABORTED) {
             world.trace().moment("look-up of a branch outside the decision answered ABORTED");
         }
         world.checker().answeredBranch(name(), id, participant, status);
         LeaderProcess present = leader;
         if (status == Status.PENDING && present != null && present.isAlive()) {
-            present.consultations().recoverIfLost(id);
+            present.acceptorClient().recoverIfLost(id);
         }
         note(status, id);
         return status;
     }
 
-    Answer answerFromState(TransactionId id) {
+    Response responseFromState(TransactionId id) {
         Status status = outcome(id).status();
         world.checker().answered(name(), state(), id, status);
         return switch (status) {
-            case COMMITTED -> Answer.COMMITTED;
-            case ABORTED -> Answer.ABORTED;
-            case EXPIRED -> Answer.EXPIRED;
-            case PENDING, NEVER_ISSUED -> Answer.AGAIN;
+            case COMMITTED -> Response.COMMITTED;
+            case ABORTED -> Response.ABORTED;
+            case EXPIRED -> Response.EXPIRED;
+            case PENDING, NEVER_ISSUED -> Response.RETRY;
         };
     }
 
-    /** An answer leaves this node. */
-    void says(TransactionId id, Answer answer) {
-        if (answer == Answer.COMMITTED) {
+    /** Checks an outgoing response against the invariants. */
+    void checkResponse(TransactionId id, Response response) {
+        if (response == Response.COMMITTED) {
             world.checker().answered(name(), state(), id, Status.COMMITTED);
-        } else if (answer == Answer.ABORTED) {
+        } else if (response == Response.ABORTED) {
             world.checker().answered(name(), state(), id, Status.ABORTED);
         }
     }

@@ -15,16 +15,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of one participant's database: rows that branches lock, the unique key of {@code assent_branch}, branches that
- * survive when prepared and vanish with their connection when not. Everything in it is durable when its method returns.
+ * Models a participant's database, with row locks and the unique key of {@code assent_branch}. Only prepared branches
+ * survive the loss of their connection. Every change is durable when its method returns.
  */
 final class Database {
 
     static final int ACCOUNTS = 40;
 
     private final String participant;
-    private final Checker checker;
-    private final Seams seams;
+    private final InvariantChecker checker;
+    private final Hooks hooks;
     private final Scheduler scheduler;
     private final long[] balances = new long[ACCOUNTS];
     private final Map<TransactionId, Session> live = new TreeMap<>();
@@ -36,14 +36,14 @@ final class Database {
     /** A change of an account by one business call. */
     record Effect(int id, int account, long delta) {}
 
-    /** What a connection, or a prepared branch, holds. */
+    /** The uncommitted work of a connection or a prepared branch. */
     static final class Session {
         final TransactionId transaction;
         boolean holdsKey;
         boolean ended;
-        /** Whether a connection is bound to the branch still, so that no other one may finish it. */
+        /** Whether the branch is still bound to its connection, so that no other connection may finish it. */
         boolean bound;
-        /** Whether the database still works on what the connection told it: closing does not stop that. */
+        /** Whether a command is still running. Closing the connection does not cancel it. */
         boolean inFlight;
 
         private final List<Effect> effects = new ArrayList<>();
@@ -53,7 +53,7 @@ final class Database {
         }
     }
 
-    /** What stands in the way of a row. */
+    /** The state of the unique key of a branch's row. */
     enum Key {
         FREE,
         TOMBSTONE,
@@ -62,14 +62,14 @@ final class Database {
         FORGOTTEN
     }
 
-    Database(String participant, Checker checker, Seams seams, Scheduler scheduler) {
+    Database(String participant, InvariantChecker checker, Hooks hooks, Scheduler scheduler) {
         this.participant = participant;
         this.checker = checker;
-        this.seams = seams;
+        this.hooks = hooks;
         this.scheduler = scheduler;
     }
 
-    /** What becomes of a branch is part of what two equal runs have in common. */
+    /** Adds a branch's state change to the fingerprint of the run. */
     private void note(TransactionId id, String what) {
         scheduler.note(31L * id.hashCode() + what.hashCode());
     }
@@ -80,7 +80,7 @@ final class Database {
 
     // Work.
 
-    /** A new branch, or null when the resource has it already. */
+    /** Opens a branch, or returns null if it already exists. */
     @Nullable
     Session open(TransactionId id) {
         if (live.containsKey(id) || prepared.containsKey(id)) {
@@ -98,7 +98,7 @@ final class Database {
         }
         Session alive = live.get(id);
         Session promised = prepared.get(id);
-        boolean held = seams.rowComesWithWork()
+        boolean held = hooks.rowComesWithWork()
                 && ((alive != null && alive.holdsKey) || (promised != null && promised.holdsKey));
         return held ? Key.HELD : Key.FREE;
     }
@@ -106,7 +106,7 @@ final class Database {
     /** Inserts the row of the branch inside the branch. */
     Key insertRow(Session session) {
         Key key = key(session.transaction);
-        if (key == Key.FREE && seams.looksAtHorizonBeforeWork() && horizon.covers(session.transaction)) {
+        if (key == Key.FREE && hooks.checksHorizonBeforeWork() && horizon.covers(session.transaction)) {
             return Key.FORGOTTEN;
         }
         if (key == Key.FREE) {
@@ -175,7 +175,7 @@ final class Database {
         }
         live.remove(session.transaction);
         session.ended = true;
-        settle(session, seams.provesOnePhase());
+        settle(session, hooks.provesOnePhase());
         return true;
     }
 
@@ -183,7 +183,7 @@ final class Database {
         Set<Integer> done = new TreeSet<>();
         for (Effect effect : session.effects) {
             balances[effect.account()] += effect.delta();
-            checker.happened(participant, session.transaction, done.add(effect.id()));
+            checker.effectCommitted(participant, session.transaction, done.add(effect.id()));
         }
         if (withRow) {
             rows.put(session.transaction, Facts.COMMITTED);
@@ -203,7 +203,7 @@ final class Database {
 
     /** Rolls back the prepared branch, unless it is not there, or bound to another connection. */
     void rollBackPrepared(TransactionId told, @Nullable Session own, boolean bindsConnections) {
-        TransactionId id = seams.meant(told, prepared.keySet());
+        TransactionId id = hooks.rollbackTarget(told, prepared.keySet());
         Session session = prepared.get(id);
         if (session != null && (!bindsConnections || !session.bound || session == own)) {
             prepared.remove(id);
@@ -212,7 +212,7 @@ final class Database {
         }
     }
 
-    TombstoneResult bury(TransactionId id) {
+    TombstoneResult writeTombstone(TransactionId id) {
         if (horizon.covers(id)) {
             return TombstoneResult.UNKNOWN;
         }
@@ -232,12 +232,12 @@ final class Database {
             case HELD -> {
                 return TombstoneResult.KEY_HELD;
             }
-            case FORGOTTEN -> {} // Looked at above.
+            case FORGOTTEN -> {} // Handled above.
         }
         throw new IllegalStateException();
     }
 
-    // Facts.
+    // Durable state.
 
     boolean isPrepared(TransactionId id) {
         return prepared.containsKey(id);
@@ -252,8 +252,8 @@ final class Database {
         return rows.getOrDefault(id, Facts.NONE);
     }
 
-    /** Writes down that the decision is commit. */
-    void know(TransactionId id, List<Member> members) {
+    /** Persists the commit decision. */
+    void persistDecision(TransactionId id, List<Member> members) {
         List<Member> before = known.get(id);
         if (before == null || before.isEmpty()) {
             known.put(id, members);
@@ -262,7 +262,7 @@ final class Database {
         note(id, "known");
     }
 
-    /** The members of a decision that was written down, or null when none was. */
+    /** Returns the members of the persisted decision, or null if there is none. */
     @Nullable
     List<Member> known(TransactionId id) {
         return known.get(id);
@@ -272,7 +272,7 @@ final class Database {
         return new ArrayList<>(prepared.keySet());
     }
 
-    /** Keeps the horizon; what is finished below it is dropped. */
+    /** Stores the horizon, and deletes the rows that it covers. */
     void forget(Horizon next) {
         if (next.compareTo(horizon) > 0) {
             horizon = next;
@@ -281,7 +281,7 @@ final class Database {
         }
     }
 
-    /** Drops all that is finished, whatever the horizon. */
+    /** Deletes the rows of all finished branches, regardless of the horizon. */
     void forgetAll() {
         rows.clear();
         known.clear();
@@ -299,7 +299,7 @@ final class Database {
         return sum;
     }
 
-    /** Whether no branch holds anything. */
+    /** Returns whether there are no live or prepared branches. */
     boolean isQuiet() {
         return live.isEmpty() && prepared.isEmpty();
     }

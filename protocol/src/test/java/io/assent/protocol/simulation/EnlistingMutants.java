@@ -11,54 +11,54 @@ import io.assent.protocol.state.OpenTransaction;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decorators that drop a rule about branches of which the initiator may not hear. */
+/** Mutants that each remove a rule that protects branches whose response header is lost. */
 final class EnlistingMutants {
 
     private EnlistingMutants() {}
 
-    static final class NobodyEnlists extends Seams {
+    static final class NoEnlistment extends Hooks {
         @Override
         boolean enlistsItself() {
             return false;
         }
     }
 
-    static final class AnswersAnyway extends Seams {
+    static final class IgnoresEnlistFailure extends Hooks {
         @Override
-        boolean answersUnenlisted() {
+        boolean ignoresFailedEnlistment() {
             return true;
         }
     }
 
-    static final class EnlistsLate extends Seams {
+    static final class EnlistsLate extends Hooks {
         @Override
-        boolean enlistsBeforeItAnswers() {
+        boolean enlistsBeforeResponding() {
             return false;
         }
     }
 
-    static final class OthersLeftOut extends Seams {
+    static final class OthersLeftOut extends Hooks {
         @Override
-        boolean enlistsWhatItNames() {
+        boolean enlistsDownstream() {
             return false;
         }
     }
 
-    static final class MissingFieldIgnored extends Seams {
+    static final class MissingHeaderIgnored extends Hooks {
         @Override
-        boolean mindsMissingFields() {
+        boolean rejectsMissingHeader() {
             return false;
         }
     }
 
-    static final class CallsOfItsOwn extends Seams {
+    static final class CallsOfItsOwn extends Hooks {
         @Override
         int callsSeen(int calls) {
             return calls;
         }
     }
 
-    static final class UntouchedIsNamed extends Seams {
+    static final class UntouchedIsNamed extends Hooks {
         @Override
         @Nullable
         Work workOfUntouched(@Nullable Work live) {
@@ -66,7 +66,7 @@ final class EnlistingMutants {
         }
     }
 
-    static final class EnlistmentForgotten extends Seams {
+    static final class EnlistmentForgotten extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
@@ -75,14 +75,14 @@ final class EnlistingMutants {
         }
     }
 
-    static final class EnlistmentToldEarly extends Seams {
+    static final class EarlyEnlistReply extends Hooks {
         @Override
         boolean awaitsEnlistment() {
             return false;
         }
     }
 
-    static final class AdoptedWithoutEnlistments extends Seams {
+    static final class AdoptedWithoutEnlistments extends Hooks {
         @Override
         Step takeOver(OpenTransaction open, Origin origin, Place place) {
             boolean refuses = open.phase() == OpenTransaction.Phase.ENROLLED

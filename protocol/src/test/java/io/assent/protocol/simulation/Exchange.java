@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call as an HTTP client makes it for a service: it may repeat the call, and goes where a redirect leads, without
- * telling. The service sees one answer, which may be another participant's than the one that it called.
+ * Simulates an HTTP client that transparently retries a business call and follows redirects. The calling service sees
+ * one response, which may come from a different participant than it called.
  */
 final class Exchange {
 
@@ -20,17 +20,17 @@ final class Exchange {
     private @Nullable Intermediary between;
     private boolean followed;
 
-    /** Work that was done for the call, whoever's answer arrives. */
+    /** An effect that a participant executed during this exchange. */
     record Done(ParticipantProcess by, Database.Effect effect) {}
 
-    /** What arrives at the service. */
-    record Received(ParticipantProcess from, Call.Answer answer, List<Done> done) {}
+    /** The response that reaches the calling service. */
+    record Received(ParticipantProcess from, Call.Response response, List<Done> done) {}
 
     /**
-     * An exchange that is to begin.
+     * Creates an exchange.
      *
-     * @param service its place
-     * @param lost whether no answer comes back
+     * @param service the caller's network address
+     * @param lost whether all responses are lost
      */
     Exchange(Simulation world, int service, boolean lost, Consumer<Received> receiver) {
         this.world = world;
@@ -48,22 +48,22 @@ final class Exchange {
 
     void send(ParticipantProcess process, Call call) {
         boolean repeats = !world.isHealed()
-                && scheduler.chance(world.swarm().faults().http().repeated());
-        Consumer<Call.Answer> last = answer -> arrived(process, call, answer);
+                && scheduler.chance(world.config().faults().http().repeated());
+        Consumer<Call.Response> last = response -> arrived(process, call, response);
         send(process, call, repeats ? first -> again(process, call, last) : last);
     }
 
-    private void again(ParticipantProcess process, Call call, Consumer<Call.Answer> answer) {
+    private void again(ParticipantProcess process, Call call, Consumer<Call.Response> response) {
         world.trace().moment("a call repeated below its initiator");
-        send(process, call, answer);
+        send(process, call, response);
     }
 
-    private void send(ParticipantProcess process, Call call, Consumer<Call.Answer> answer) {
+    private void send(ParticipantProcess process, Call call, Consumer<Call.Response> response) {
         Intermediary through = between;
         int place = through == null ? process.place() : through.place();
-        Consumer<Call.Answer> back = given -> {
+        Consumer<Call.Response> back = given -> {
             if (!lost) {
-                world.network().call(place, service, "call answer", () -> answer.accept(given));
+                world.network().call(place, service, "call answer", () -> response.accept(given));
             }
         };
         world.network().call(service, place, "call", () -> {
@@ -75,21 +75,21 @@ final class Exchange {
         });
     }
 
-    private void arrived(ParticipantProcess process, Call call, Call.Answer answer) {
+    private void arrived(ParticipantProcess process, Call call, Call.Response response) {
         if (call.effect() != null) {
             done.add(new Done(process, call.effect()));
         }
-        if (call.redirects() && answer.good()) {
+        if (call.redirects() && response.good()) {
             if (!followed) {
                 followed = true;
                 follow(process, call);
             }
         } else {
-            receiver.accept(new Received(process, world.gateways().passed(service, answer), List.copyOf(done)));
+            receiver.accept(new Received(process, world.gateways().passed(service, response), List.copyOf(done)));
         }
     }
 
-    /** The headers go where the redirect leads; the body goes there as well, or the place is only read. */
+    /** Follows a redirect to a random participant, either as a write or as a read. */
     private void follow(ParticipantProcess from, Call call) {
         world.trace().moment("a redirect followed below the initiator");
         between = null;
@@ -99,6 +99,6 @@ final class Exchange {
                 ? null
                 : new Database.Effect(world.nextEffect(), scheduler.below(Database.ACCOUNTS), 0);
         Call next = call.redirected(target.participant().equals(from.participant()), again, again == null ? 0 : 1);
-        send(target, next, answer -> arrived(target, next, answer));
+        send(target, next, response -> arrived(target, next, response));
     }
 }

@@ -1,35 +1,35 @@
 package io.assent.protocol.simulation;
 
 /**
- * Faults that a seed may have besides those of its {@link Swarm}. They are drawn from a stream of their own: a seed
- * that draws none of them is the run that it would be if there were none.
+ * The clock, disk and HTTP faults of a run, in addition to the other faults of its {@link RunConfig}. They use a
+ * separate random stream, so choosing them does not change the seed's other random choices.
  *
- * @param jumps how often the wall clock of a coordinator jumps
- * @param farthest how far at once, at most; forwards or backwards
- * @param drifting whether each process's monotonic clock runs at a rate of its own, half to twice as fast
- * @param torn whether what was written and not flushed survives the death of its writer in part, or wholly
- * @param wipe how often an acceptor loses its directory; at most one in a run
- * @param http what happens to business calls and their answers below the initiator
+ * @param jumps how often a coordinator's wall clock jumps
+ * @param farthest the largest clock error, in either direction
+ * @param drifting whether monotonic clocks run at between half and twice the normal rate
+ * @param torn whether a crash can leave a partial write
+ * @param wipe how often an acceptor loses its storage; at most once per run
+ * @param http the faults of business calls
  * @param upgradeAt when the cluster version is raised, or {@link #NEVER}
  */
 record Faults(double jumps, long farthest, boolean drifting, boolean torn, double wipe, Http http, long upgradeAt) {
 
     static final long NEVER = Long.MAX_VALUE;
 
-    /** Clocks run alike, of what is not flushed whole records survive, or none, and nobody loses a directory. */
+    /** Disables all of these faults. */
     static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN, NEVER);
 
     private static final long STREAM = 0x46_61_75_6c_74_73L;
     private static final long HOUR = 3_600_000;
 
     /**
-     * What stands between an initiator and the participants that it calls.
+     * The behavior of the HTTP infrastructure between an initiator and its participants.
      *
-     * @param gateways whether there are gateways whose configuration changes, so that services watch their paths
-     * @param headless how often such a configuration drops the field that names branches
-     * @param redirected how often an answer sends the caller elsewhere, and the HTTP client goes there by itself
-     * @param repeated how often the HTTP client repeats a call by itself
-     * @param indirect how often another service is called, which calls the participant
+     * @param gateways whether calls pass through gateways whose configuration changes
+     * @param headless the probability that a configuration drops the branch header
+     * @param redirected the probability that the HTTP client follows a redirect
+     * @param repeated the probability that the HTTP client retries a call
+     * @param indirect the probability that a call passes through another service
      */
     record Http(boolean gateways, double headless, double redirected, double repeated, double indirect) {
 
@@ -49,7 +49,7 @@ record Faults(double jumps, long farthest, boolean drifting, boolean torn, doubl
         }
     }
 
-    static Faults of(long seed, Swarm.Mix mix) {
+    static Faults of(long seed, RunConfig.Mix mix) {
         Scheduler chance = new Scheduler(seed ^ STREAM);
         boolean jumps = chance.chance(0.3);
         double often = chance.between(10, 100) / 100.0;

@@ -5,26 +5,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands between services and the participants that they call: two gateways for each service, which somebody
- * configures anew now and then, so that one, both or none drops headers that it does not know.
+ * Simulates two HTTP gateways for each calling service. They are reconfigured at random times, and a configuration may
+ * drop the branch header from responses.
  */
 final class Gateways {
 
     private static final int SERVICES = 2;
-    private static final int BESIDE = 2;
+    private static final int GATEWAYS_PER_SERVICE = 2;
 
     private final Simulation world;
     private final Scheduler scheduler;
     private final boolean present;
-    private final List<Paths> paths = new ArrayList<>();
-    private final boolean[] drops = new boolean[SERVICES * BESIDE];
+    private final List<ProvenPaths> paths = new ArrayList<>();
+    private final boolean[] drops = new boolean[SERVICES * GATEWAYS_PER_SERVICE];
 
     Gateways(Simulation world) {
         this.world = world;
         scheduler = world.scheduler();
-        present = world.swarm().faults().http().gateways();
+        present = world.config().faults().http().gateways();
         for (int i = 0; i < SERVICES; i++) {
-            paths.add(new Paths(world, present));
+            paths.add(new ProvenPaths(world, present));
         }
         if (present) {
             configure();
@@ -33,39 +33,39 @@ final class Gateways {
 
     private void configure() {
         for (int i = 0; i < drops.length; i++) {
-            drops[i] = scheduler.chance(world.swarm().faults().http().headless());
+            drops[i] = scheduler.chance(world.config().faults().http().headless());
         }
         scheduler.after(scheduler.between(300, 4_000), "configure gateways", this::configure);
     }
 
-    /** Services have the last places. */
+    /** Converts a network address to a service index. Services have the highest addresses. */
     private int service(int place) {
         return world.places() - 1 - place;
     }
 
-    /** What the service at this place knows of its paths. */
-    Paths paths(int place) {
+    /** Returns the path history of the service at the given address. */
+    ProvenPaths paths(int place) {
         return paths.get(service(place));
     }
 
-    /** The other service, when a call from this place goes through it. */
+    /** Randomly returns the other service as an intermediary, or null for a direct call. */
     @Nullable
     Intermediary between(int place) {
         boolean indirect = !world.isHealed()
-                && scheduler.chance(world.swarm().faults().http().indirect());
+                && scheduler.chance(world.config().faults().http().indirect());
         return indirect ? new Intermediary(world, world.places() - 1 - (1 - service(place))) : null;
     }
 
-    /** What arrives of an answer at the service at this place: it comes by either of two gateways. */
-    Call.Answer passed(int place, Call.Answer answer) {
+    /** Passes a response through one of the service's two gateways. */
+    Call.Response passed(int place, Call.Response response) {
         boolean drops = present
                 && !world.isHealed()
-                && answer.good()
-                && this.drops[service(place) * BESIDE + scheduler.below(BESIDE)];
+                && response.good()
+                && this.drops[service(place) * GATEWAYS_PER_SERVICE + scheduler.below(GATEWAYS_PER_SERVICE)];
         if (!drops) {
-            return answer;
+            return response;
         }
         world.trace().moment("a gateway dropped the field that names a branch");
-        return answer.withoutField();
+        return response.withoutHeader();
     }
 }

@@ -13,35 +13,35 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Stories that a person can read, kept under {@code src/test/resources/golden}. A change of one is right only if you can
- * explain it; {@code -Dassent.golden=write} then writes them anew.
+ * Tests that simulated commit and failure scenarios produce the traces in {@code src/test/resources/golden}.
+ * {@code -Dassent.golden=write} regenerates the files. Accept a changed trace only if you can explain the change.
  */
 class GoldenTraceTest {
 
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
     private static final long SEED = 7;
-    private static final Swarm.Mix THREE_PHASE = new Swarm.Mix(1, 0, true, 0);
+    private static final RunConfig.Mix THREE_PHASE = new RunConfig.Mix(1, 0, true, 0);
     private static final long CALLS_BEGIN = 500;
     private static final long LONGEST = 20_000;
 
-    /** After this long a killed leader is started again. */
+    /** The delay before a killed leader restarts. */
     static final long RESTART = 5_000;
 
     /**
-     * A story.
+     * A scripted run with one transaction.
      *
-     * @param swarm how the system is set up
-     * @param seams how it behaves
-     * @param trouble what is done to it
-     * @param end the moment that it tells at least, empty: until all is at rest
+     * @param config the configuration of the run
+     * @param hooks the behavior of the simulated system
+     * @param trouble schedules the faults
+     * @param end a trace point that the run waits for before it converges, or empty for none
      */
-    record Story(String name, Swarm swarm, Seams seams, Consumer<Simulation> trouble, String end) {
-        Story(String name, IntentLog intent, Swarm.Mix mix, Consumer<Simulation> trouble) {
-            this(name, Swarm.story(intent, mix), new Seams(), trouble, "");
+    record Scenario(String name, RunConfig config, Hooks hooks, Consumer<Simulation> trouble, String end) {
+        Scenario(String name, IntentLog intent, RunConfig.Mix mix, Consumer<Simulation> trouble) {
+            this(name, RunConfig.scenario(intent, mix), new Hooks(), trouble, "");
         }
 
-        Story(String name, IntentLog intent, Consumer<Simulation> trouble) {
-            this(name, intent, Swarm.Mix.TWO_PHASE, trouble);
+        Scenario(String name, IntentLog intent, Consumer<Simulation> trouble) {
+            this(name, intent, RunConfig.Mix.TWO_PHASE, trouble);
         }
 
         @Override
@@ -50,45 +50,45 @@ class GoldenTraceTest {
         }
     }
 
-    static Stream<Story> stories() {
-        return Stream.concat(ofTheLog(), PaxosStories.all());
+    static Stream<Scenario> scenarios() {
+        return Stream.concat(twoAndThreePhaseScenarios(), PaxosScenarios.all());
     }
 
-    private static Stream<Story> ofTheLog() {
+    private static Stream<Scenario> twoAndThreePhaseScenarios() {
         return Stream.of(
-                new Story("commit", IntentLog.PREPARE, world -> {}),
-                new Story(
+                new Scenario("commit", IntentLog.PREPARE, world -> {}),
+                new Scenario(
                         "abort-by-no",
                         IntentLog.PREPARE,
                         world -> world.trace().at("about to commit", () -> restartAtOnce(world, 1))),
-                new Story(
+                new Scenario(
                         "participant-lost-before-its-vote",
                         IntentLog.PREPARE,
                         world -> world.trace().at("prepared, vote not sent yet", () -> restartAtOnce(world, 0))),
-                new Story(
+                new Scenario(
                         "participant-lost-after-its-vote",
                         IntentLog.PREPARE,
                         world -> world.trace().at("DECIDE dispatched", () -> restartAtOnce(world, 0))),
-                new Story(
+                new Scenario(
                         "leader-lost-before-the-decision",
                         IntentLog.OFF,
                         world -> world.trace().at("DECIDE dispatched", () -> killLeader(world))),
-                new Story(
+                new Scenario(
                         "leader-lost-after-the-decision",
                         IntentLog.OFF,
                         world -> world.trace().at("DECIDE applied", () -> killLeader(world))),
-                new Story(
+                new Scenario(
                         "adoption",
                         IntentLog.PREPARE,
                         world -> world.trace().at("ENROLL applied", () -> killLeader(world))),
-                new Story("three-phase-commit", IntentLog.PREPARE, THREE_PHASE, world -> {}),
-                new Story(
+                new Scenario("three-phase-commit", IntentLog.PREPARE, THREE_PHASE, world -> {}),
+                new Scenario(
                         "three-phase-all-coordinators-lost-after-a-pre-commit",
                         IntentLog.PREPARE,
                         THREE_PHASE,
                         world ->
                                 world.trace().at("pre-committed, not acknowledged yet", () -> killCoordinators(world))),
-                new Story(
+                new Scenario(
                         "three-phase-all-coordinators-lost-before-one-voted",
                         IntentLog.PREPARE,
                         THREE_PHASE,
@@ -110,7 +110,7 @@ class GoldenTraceTest {
         }
     }
 
-    /** The other participant cannot be reached from any coordinator, and so has not voted when they are lost. */
+    /** Disconnects the second participant, so that it has not voted when all coordinators are killed. */
     private static void loseCoordinatorsAtTheFirstVote(Simulation world) {
         for (CoordinatorNode node : world.nodes()) {
             world.network().cut(node.id(), world.processes().get(1).place(), true);
@@ -133,10 +133,10 @@ class GoldenTraceTest {
     }
 
     @ParameterizedTest
-    @MethodSource("stories")
-    void storyIsAsItWas(Story story) throws IOException {
-        List<String> lines = play(story);
-        Path file = GOLDEN.resolve(story.name() + ".txt");
+    @MethodSource("scenarios")
+    void scenarioTraceMatchesItsGoldenFile(Scenario scenario) throws IOException {
+        List<String> lines = play(scenario);
+        Path file = GOLDEN.resolve(scenario.name() + ".txt");
         if ("write".equals(System.getProperty("assent.golden"))) {
             Files.createDirectories(GOLDEN);
             Files.write(file, lines);
@@ -144,17 +144,17 @@ class GoldenTraceTest {
         assertThat(lines).isEqualTo(Files.readAllLines(file));
     }
 
-    private static List<String> play(Story story) {
+    private static List<String> play(Scenario scenario) {
         Scheduler scheduler = new Scheduler(SEED);
-        Simulation world = new Simulation(scheduler, story.swarm(), story.seams(), true);
+        Simulation world = new Simulation(scheduler, scenario.config(), scenario.hooks(), true);
         world.start();
         Initiator initiator = world.addInitiator();
         initiator.plan(world.processes().get(0), new Database.Effect(1, 0, -30), false);
         initiator.plan(world.processes().get(1), new Database.Effect(2, 0, 30), false);
         scheduler.after(CALLS_BEGIN, "begin", initiator::start);
-        story.trouble().accept(world);
-        while (!story.end().isEmpty()
-                && !world.trace().moments().containsKey(story.end())
+        scenario.trouble().accept(world);
+        while (!scenario.end().isEmpty()
+                && !world.trace().moments().containsKey(scenario.end())
                 && scheduler.now() < LONGEST) {
             scheduler.step();
         }

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service that runs one transaction: begins it, calls participants, perhaps one of them twice, and asks for commit
- * with the branches that it saw. Careless ones go on although an answer was lost.
+ * Simulates a service that begins one transaction, calls participants, and requests commit with the branches from their
+ * responses. Some initiators carelessly continue after a lost response.
  */
 final class Initiator {
 
@@ -24,7 +24,7 @@ final class Initiator {
 
     private final Simulation world;
     private final Scheduler scheduler;
-    private final Swarm.Habits habits;
+    private final RunConfig.Workload workload;
     private final int number;
     private final int place;
     private final @Nullable String key;
@@ -37,10 +37,10 @@ final class Initiator {
     private boolean over;
     private int tries;
 
-    /** A call that is to be made. */
+    /** A planned call. */
     private record Planned(ParticipantProcess process, Database.@Nullable Effect effect, boolean prepareNow) {}
 
-    /** What the answers of one participant told. */
+    /** The branch details collected from one participant's responses. */
     private static final class Seen {
         private final String endpoint;
         private @Nullable String token;
@@ -56,15 +56,15 @@ final class Initiator {
     Initiator(Simulation world, int number, int place) {
         this.world = world;
         this.scheduler = world.scheduler();
-        this.habits = world.swarm().habits();
+        this.workload = world.config().workload();
         this.number = number;
         this.place = place;
-        key = scheduler.chance(habits.keyed()) ? "key-" + number : null;
-        enlistsFirst = scheduler.chance(habits.enlistFirst());
-        boolean threePhase = scheduler.chance(world.swarm().mix().threePhase());
+        key = scheduler.chance(workload.keyed()) ? "key-" + number : null;
+        enlistsFirst = scheduler.chance(workload.enlistFirst());
+        boolean threePhase = scheduler.chance(world.config().mix().threePhase());
         protocol = threePhase
                 ? Protocol.THREE_PHASE
-                : scheduler.chance(world.swarm().mix().paxos()) ? Protocol.PAXOS_COMMIT : Protocol.TWO_PHASE;
+                : scheduler.chance(world.config().mix().paxos()) ? Protocol.PAXOS_COMMIT : Protocol.TWO_PHASE;
     }
 
     String name() {
@@ -77,29 +77,29 @@ final class Initiator {
 
     // The plan.
 
-    /** Calls that move money between participants; their changes add up to nothing. */
+    /** Plans random calls that move money between participants. */
     void plan() {
         List<Integer> left = new ArrayList<>();
-        for (int i = 0; i < world.swarm().participants(); i++) {
+        for (int i = 0; i < world.config().participants(); i++) {
             left.add(i);
         }
-        int wanted = scheduler.chance(habits.alone()) ? 1 : Math.min(left.size(), 2 + scheduler.below(2));
+        int wanted = scheduler.chance(workload.alone()) ? 1 : Math.min(left.size(), 2 + scheduler.below(2));
         long sum = 0;
         for (int i = 0; i < wanted; i++) {
             int participant = left.remove(scheduler.below(left.size()));
-            if (scheduler.chance(habits.leaveEarly())) {
-                // The first call reads and leaves; the second, to a participant that is out already, writes.
+            if (scheduler.chance(workload.leaveEarly())) {
+                // The first call reads and votes READ_ONLY. The second then writes at the same participant.
                 addCall(participant, null, 1.0);
                 addCall(participant, 0L, 0.8);
                 continue;
             }
-            boolean readOnly = scheduler.chance(habits.readOnly());
-            boolean twice = scheduler.chance(habits.secondCall());
+            boolean readOnly = scheduler.chance(workload.readOnly());
+            boolean twice = scheduler.chance(workload.secondCall());
             long delta = i == wanted - 1 && !readOnly ? -sum : scheduler.between(-50, 50);
             sum += readOnly ? 0 : delta;
-            addCall(participant, readOnly ? null : delta, twice ? habits.prepareNow() / 3 : habits.prepareNow());
+            addCall(participant, readOnly ? null : delta, twice ? workload.prepareNow() / 3 : workload.prepareNow());
             if (twice) {
-                addCall(participant, scheduler.chance(habits.readOnly()) ? null : 0L, habits.prepareNow());
+                addCall(participant, scheduler.chance(workload.readOnly()) ? null : 0L, workload.prepareNow());
             }
         }
     }
@@ -160,7 +160,7 @@ final class Initiator {
         if (over || transaction == null) {
             return;
         }
-        if (scheduler.chance(habits.vanish() / 4)) {
+        if (scheduler.chance(workload.vanish() / 4)) {
             world.trace().moment("initiator vanished");
             over = true;
             return;
@@ -187,7 +187,7 @@ final class Initiator {
         Member member = process.asMember();
         CoordinatorNode node = world.leaderOrAny();
         boolean[] done = {false};
-        Consumer<Answer> answer = result -> {
+        Consumer<Response> response = result -> {
             if (!done[0]) {
                 done[0] = true;
                 next.run();
@@ -199,14 +199,14 @@ final class Initiator {
                         node.id(),
                         "enlist",
                         () -> node.ask(
-                                leader -> leader.enlist(transaction, member, back(node, answer)),
+                                leader -> leader.enlist(transaction, member, back(node, response)),
                                 transaction,
-                                back(node, answer)));
-        scheduler.after(300, "enlist times out", () -> answer.accept(Answer.AGAIN));
+                                back(node, response)));
+        scheduler.after(300, "enlist times out", () -> response.accept(Response.RETRY));
     }
 
-    private Consumer<Answer> back(CoordinatorNode node, Consumer<Answer> answer) {
-        return result -> world.network().send(node.id(), place, "answer", () -> answer.accept(result));
+    private Consumer<Response> back(CoordinatorNode node, Consumer<Response> response) {
+        return result -> world.network().send(node.id(), place, "answer", () -> response.accept(result));
     }
 
     private void place(int at, Planned planned, TransactionId transaction) {
@@ -214,8 +214,8 @@ final class Initiator {
         Seen before = seen.get(process.participant());
         double forgetful = before != null && before.vote == Vote.READ_ONLY ? 0.8 : 0.4;
         String token = before == null || scheduler.chance(forgetful) ? null : before.token;
-        Paths paths = world.gateways().paths(place);
-        String path = Paths.to(process, planned.effect());
+        ProvenPaths paths = world.gateways().paths(place);
+        String path = ProvenPaths.to(process, planned.effect());
         boolean proven = paths.isProven(path);
         Call call = new Call(
                 transaction,
@@ -223,19 +223,19 @@ final class Initiator {
                 planned.effect(),
                 units(planned),
                 planned.prepareNow(),
-                world.swarm().timeout(),
+                world.config().timeout(),
                 proven,
                 !world.isHealed()
-                        && scheduler.chance(world.swarm().faults().http().redirected()));
+                        && scheduler.chance(world.config().faults().http().redirected()));
         boolean[] done = {false};
         boolean restarted = before != null && restart(process);
-        double losing = habits.lostAnswer() * (before == null ? 1 : restarted ? 5 : 2);
+        double losing = workload.lostAnswer() * (before == null ? 1 : restarted ? 5 : 2);
         boolean lost = !world.isHealed() && scheduler.chance(losing);
         world.trace().line(name(), () -> "calls " + process.name() + " in " + world.name(transaction));
         new Exchange(world, place, lost, received -> {
                     if (!done[0]) {
                         done[0] = true;
-                        answered(at, received, paths.heard(path, proven, received.answer()));
+                        answered(at, received, paths.heard(path, proven, received.response()));
                     }
                 })
                 .begin(process, call);
@@ -247,17 +247,17 @@ final class Initiator {
         });
     }
 
-    /** Where services watch what answers name, some that only read do not touch the branch. */
+    /** Returns the number of units of work. In runs with gateways, some reads do not use the branch. */
     private int units(Planned planned) {
         int units = scheduler.chance(0.2) ? 2 : 1;
         boolean touches =
-                planned.effect() != null || !world.swarm().faults().http().gateways() || scheduler.chance(0.5);
+                planned.effect() != null || !world.config().faults().http().gateways() || scheduler.chance(0.5);
         return touches ? units : 0;
     }
 
-    /** Perhaps the participant restarts before it is called again. */
+    /** Randomly restarts a participant between two calls, and returns whether it did. */
     private boolean restart(ParticipantProcess process) {
-        if (world.isHealed() || !process.isUp() || !scheduler.chance(habits.restartBetween())) {
+        if (world.isHealed() || !process.isUp() || !scheduler.chance(workload.restartBetween())) {
             return false;
         }
         world.trace().moment("participant restarted between two calls");
@@ -268,7 +268,7 @@ final class Initiator {
 
     private void lost(int at) {
         world.trace().moment("answer of a call lost");
-        if (scheduler.chance(habits.carelessCommit())) {
+        if (scheduler.chance(workload.carelessCommit())) {
             call(at + 1);
         } else {
             broken = true;
@@ -277,15 +277,15 @@ final class Initiator {
     }
 
     private void answered(int at, Received received, boolean whole) {
-        Call.Answer answer = received.answer();
-        if (!answer.good()) {
+        Call.Response response = received.response();
+        if (!response.good()) {
             world.trace()
-                    .moment("call refused or failed: " + (answer.refusal() == null ? answer.vote() : answer.refusal()));
+                    .moment("call refused or failed: " + (response.refusal() == null ? response.vote() : response.refusal()));
         } else {
             received.done().forEach(this::succeeded);
         }
-        Work work = answer.work();
-        if (answer.good() && whole && (work == null || add(received, work))) {
+        Work work = response.work();
+        if (response.good() && whole && (work == null || add(received, work))) {
             call(at + 1);
         } else {
             broken = true;
@@ -303,7 +303,7 @@ final class Initiator {
         }
     }
 
-    /** Adds what an answer names; false when it contradicts what was named before. */
+    /** Adds the branch from a response. Returns false if it contradicts an earlier response. */
     private boolean add(Received received, Work work) {
         ParticipantProcess process = received.from();
         Seen known = seen.computeIfAbsent(process.participant(), any -> new Seen(process.endpoint()));
@@ -312,7 +312,7 @@ final class Initiator {
             world.trace().moment("initiator saw two tokens or endpoints");
             return false;
         }
-        Vote vote = received.answer().vote();
+        Vote vote = received.response().vote();
         known.token = work.token();
         known.answers++;
         known.wrote |= received.done().stream().anyMatch(done -> done.by() == process);
@@ -320,7 +320,7 @@ final class Initiator {
         return true;
     }
 
-    // The end.
+    // Commit and abort.
 
     private void finish() {
         TransactionId transaction = id;
@@ -328,7 +328,7 @@ final class Initiator {
             return;
         }
         tries = 0;
-        if (broken || scheduler.chance(habits.abort())) {
+        if (broken || scheduler.chance(workload.abort())) {
             abort(transaction);
         } else {
             commit(transaction, members());
@@ -336,7 +336,7 @@ final class Initiator {
     }
 
     private @Nullable List<CommitMember> members() {
-        if (enlistsFirst && scheduler.chance(habits.carelessCommit() / 4)) {
+        if (enlistsFirst && scheduler.chance(workload.carelessCommit() / 4)) {
             return null;
         }
         List<CommitMember> members = new ArrayList<>();
@@ -356,12 +356,12 @@ final class Initiator {
         if (over) {
             return;
         }
-        if (tries > 0 && tries < 4 && scheduler.chance(habits.impatient() / 2)) {
+        if (tries > 0 && tries < 4 && scheduler.chance(workload.impatient() / 2)) {
             world.trace().moment("abort asked after commit");
             abort(transaction);
             return;
         }
-        if (tries++ > TRIES || scheduler.chance(habits.vanish() / 8)) {
+        if (tries++ > TRIES || scheduler.chance(workload.vanish() / 8)) {
             over = true;
             return;
         }
@@ -369,14 +369,14 @@ final class Initiator {
             world.trace().moment("about to commit");
         }
         CoordinatorNode node = world.leaderOrAny();
-        Consumer<Answer> answer = back(node, this::ended);
+        Consumer<Response> response = back(node, this::ended);
         world.trace().line(name(), () -> "asks " + node.name() + " to commit " + world.name(transaction));
         world.network()
                 .send(
                         place,
                         node.id(),
                         "commit",
-                        () -> node.ask(leader -> leader.commit(transaction, members, answer), transaction, answer));
+                        () -> node.ask(leader -> leader.commit(transaction, members, response), transaction, response));
         scheduler.after(scheduler.between(300, 900), "commit again", () -> commit(transaction, members));
     }
 
@@ -389,25 +389,25 @@ final class Initiator {
             return;
         }
         CoordinatorNode node = world.leaderOrAny();
-        Consumer<Answer> answer = back(node, this::ended);
+        Consumer<Response> response = back(node, this::ended);
         world.network()
                 .send(
                         place,
                         node.id(),
                         "abort",
-                        () -> node.ask(leader -> leader.abort(transaction, answer), transaction, answer));
+                        () -> node.ask(leader -> leader.abort(transaction, response), transaction, response));
         scheduler.after(scheduler.between(300, 900), "abort again", () -> abort(transaction));
     }
 
-    private void ended(Answer answer) {
+    private void ended(Response response) {
         TransactionId transaction = id;
-        if (over || transaction == null || answer == Answer.AGAIN || answer == Answer.DONE) {
+        if (over || transaction == null || response == Response.RETRY || response == Response.DONE) {
             return;
         }
         over = true;
-        world.trace().line(name(), () -> "is told that " + world.name(transaction) + " is " + answer);
-        world.trace().moment("initiator told " + answer);
-        if (answer == Answer.COMMITTED) {
+        world.trace().line(name(), () -> "is told that " + world.name(transaction) + " is " + response);
+        world.trace().moment("initiator told " + response);
+        if (response == Response.COMMITTED) {
             world.checker().acknowledged(transaction);
         }
     }

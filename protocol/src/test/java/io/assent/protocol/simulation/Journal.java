@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A file of records, each behind its length and its checksum. What was written and not flushed when its writer dies
- * survives wholly, in part, or not at all; who reads stops at the first record that is not whole.
+ * Simulates a file of records, each preceded by its length and checksum. A crash can truncate unflushed data at any
+ * point, and reading stops at the first incomplete record.
  */
 final class Journal {
 
@@ -32,7 +32,7 @@ final class Journal {
         flushed = length;
     }
 
-    /** The writer dies: all, a part or nothing of what was not flushed is on the disk; true when it is all. */
+    /** Simulates a crash that keeps a random prefix of the unflushed data. Returns whether all of it survived. */
     boolean tear(Scheduler chance) {
         int loose = length - flushed;
         if (loose == 0) {
@@ -48,7 +48,7 @@ final class Journal {
         return left == loose;
     }
 
-    /** The records up to the first that is not whole. */
+    /** Returns the records before the first incomplete record. */
     List<byte[]> read() {
         List<byte[]> records = new ArrayList<>();
         int at = 0;
@@ -59,7 +59,7 @@ final class Journal {
         return records;
     }
 
-    /** The record at this place; none is empty, so that an empty one stands for what is not whole. */
+    /** Returns the record at an offset, or an empty array if it is incomplete. Valid records are never empty. */
     private byte[] recordAt(int at) {
         if (length - at < HEADER) {
             return new byte[0];
@@ -79,12 +79,12 @@ final class Journal {
         return read().stream().mapToInt(record -> HEADER + record.length).sum();
     }
 
-    /** Whether something stands behind the last record that is whole. */
+    /** Returns whether any bytes follow the last complete record. */
     boolean isTorn() {
         return whole() < length;
     }
 
-    /** Cuts off what stands behind the last record that is whole. */
+    /** Truncates the file after the last complete record. */
     void cut() {
         length = whole();
         flushed = Math.min(flushed, length);

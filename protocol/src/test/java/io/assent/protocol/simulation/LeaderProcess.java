@@ -32,8 +32,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader of one term on one node, with its volatile table. It may go on after it was deposed, and what it then hands
- * to the log lands in whatever term its node leads.
+ * Simulates the leader of one term, with its in-memory table of transactions. It can keep running after it is deposed,
+ * and its records can then be appended in a later term of the same node.
  */
 final class LeaderProcess implements LeaderTable {
 
@@ -45,20 +45,20 @@ final class LeaderProcess implements LeaderTable {
     private final Simulation world;
     private final Scheduler scheduler;
     private final NavigableMap<TransactionId, Entry> table = new TreeMap<>();
-    private final Pipeline pipeline;
-    private final Consultations consultations;
+    private final AppendPipeline pipeline;
+    private final AcceptorClient acceptorClient;
     private boolean alive = true;
     private long issued = -1;
 
-    /** An enlistment that is answered when this record is applied. */
-    private record Enlisted(LogRecord record, Consumer<Answer> answer) {}
+    /** An enlist request that waits for its record to be applied. */
+    private record Enlisted(LogRecord record, Consumer<Response> response) {}
 
     /** A transaction in the table. */
     static final class Entry {
         private CoordinatorRole role;
-        private final List<Consumer<Answer>> waiters = new ArrayList<>();
+        private final List<Consumer<Response>> waiters = new ArrayList<>();
         private final List<Runnable> deferred = new ArrayList<>();
-        /** When its deadline passes, however the wall clock jumps meanwhile. */
+        /** The deadline in simulation time, which jumps of the wall clock do not affect. */
         private final long due;
 
         private @Nullable Consumer<ApplyResult> begun;
@@ -79,8 +79,8 @@ final class LeaderProcess implements LeaderTable {
         this.term = term;
         this.world = world;
         this.scheduler = world.scheduler();
-        consultations = new Consultations(this, node, world);
-        pipeline = new Pipeline(node, term, world, this::isAlive, this::applied);
+        acceptorClient = new AcceptorClient(this, node, world);
+        pipeline = new AppendPipeline(node, term, world, this::isAlive, this::applied);
     }
 
     // The table.
@@ -131,17 +131,17 @@ final class LeaderProcess implements LeaderTable {
                         .toList();
     }
 
-    /** Ends this leader; the table stays as it is. */
+    /** Stops this leader without clearing its table. */
     void retire() {
         if (alive) {
             alive = false;
-            table.values().forEach(entry -> finish(entry, Answer.AGAIN));
+            table.values().forEach(entry -> finish(entry, Response.RETRY));
         }
     }
 
-    /** The term is lost, whether or not this leader has noticed yet. */
+    /** Called when the term ends, even if this leader has not noticed yet. */
     void deposed() {
-        world.seams().deposed(table);
+        world.hooks().deposed(table);
     }
 
     private GroupState state() {
@@ -152,7 +152,7 @@ final class LeaderProcess implements LeaderTable {
         return node.clock().wall();
     }
 
-    // The life of a leader.
+    // Startup and takeover.
 
     void start() {
         if (state().founded() == null) {
@@ -167,29 +167,29 @@ final class LeaderProcess implements LeaderTable {
         for (OpenTransaction open : new ArrayList<>(state().open())) {
             scheduler.after(scheduler.between(0, 40), "take over", () -> takeOverFound(open.id()));
         }
-        new Retention(this, node, world).start();
-        if (world.swarm().mix().paxos() > 0) {
+        new RetentionTask(this, node, world).start();
+        if (world.config().mix().paxos() > 0) {
             append(new LogRecord.Acceptors(world.acceptorList()));
-            scheduler.after(scheduler.between(500, 1_000), "ask acceptors", consultations::askAcceptors);
+            scheduler.after(scheduler.between(500, 1_000), "ask acceptors", acceptorClient::pollAcceptors);
         }
     }
 
     private void takeOverFound(TransactionId id) {
         OpenTransaction open = state().open(id);
         boolean found = open != null && id.birthTerm() < term && !table.containsKey(id);
-        if (alive && found && world.seams().claims(open)) {
+        if (alive && found && world.hooks().claims(open)) {
             takeOver(open);
         }
     }
 
     private Entry takeOver(OpenTransaction open) {
-        long deadline = world.seams().deadline(open, now());
+        long deadline = world.hooks().deadline(open, now());
         world.trace().moment("take-over of " + open.phase());
         if (deadline < open.deadline()) {
             world.trace().moment("a leader does not wait for the deadline of a clock that was ahead");
         }
-        Origin origin = new Origin(open.id(), term, world.swarm().intent(), open.createdAt(), deadline, null, null);
-        Step step = world.seams().takeOver(open, origin, consultations.place());
+        Origin origin = new Origin(open.id(), term, world.config().intent(), open.createdAt(), deadline, null, null);
+        Step step = world.hooks().takeOver(open, origin, acceptorClient.place());
         return adopt(step);
     }
 
@@ -206,102 +206,102 @@ final class LeaderProcess implements LeaderTable {
         return entry;
     }
 
-    Consultations consultations() {
-        return consultations;
+    AcceptorClient acceptorClient() {
+        return acceptorClient;
     }
 
     // Requests.
 
-    /** Begins a transaction; the consumer gets its id, or null when it should be tried elsewhere. */
-    void begin(@Nullable String key, Protocol protocol, Consumer<@Nullable TransactionId> answer) {
+    /** Begins a transaction. The consumer receives its ID, or null if the client should retry. */
+    void begin(@Nullable String key, Protocol protocol, Consumer<@Nullable TransactionId> response) {
         LogRecord.Founded founded = state().founded();
         boolean listed =
                 protocol != Protocol.PAXOS_COMMIT || state().acceptors().of(term) != null;
         if (founded == null || !listed) {
-            answer.accept(null);
+            response.accept(null);
             return;
         }
         GroupState.KeyedBegin before = key == null ? null : state().findByKey(key);
         if (before != null) {
             world.trace().moment("begin repeated by key");
-            answer.accept(before.transaction());
+            response.accept(before.transaction());
             return;
         }
         TransactionId id = TransactionId.issue(
                 new TransactionId.Birth(
-                        0, founded.incarnation(), world.seams().birthTerm(term, node.replica().term), issued + 1),
+                        0, founded.incarnation(), world.hooks().birthTerm(term, node.replica().term), issued + 1),
                 protocol,
                 scheduler.bits(),
                 founded.key());
         world.checker().issued(id);
-        consultations.begun(id);
+        acceptorClient.begun(id);
         world.trace().line(node.name(), () -> "begins " + world.trace().name(id));
         Origin origin = new Origin(
                 id,
                 term,
-                world.swarm().intent(),
+                world.config().intent(),
                 now(),
-                now() + world.swarm().timeout(),
+                now() + world.config().timeout(),
                 key,
                 key == null ? null : "d");
-        Step step = world.seams().begin(origin, consultations.place());
+        Step step = world.hooks().begin(origin, acceptorClient.place());
         Entry entry = enter(step.next());
         issued++;
-        if (key == null || !world.seams().awaitsKeyedBegin()) {
+        if (key == null || !world.hooks().awaitsKeyedBegin()) {
             advance(entry, step, true);
-            answer.accept(id);
+            response.accept(id);
         } else {
-            entry.begun = result -> answer.accept(keyed(key));
+            entry.begun = result -> response.accept(keyed(key));
             advance(entry, step, true);
         }
     }
 
-    /** Whose the key is now: what became of the record of a begin is told by the key alone. */
+    /** Returns the transaction that holds the key, which determines the response to a begin request. */
     private @Nullable TransactionId keyed(String key) {
         GroupState.KeyedBegin holder = alive ? state().findByKey(key) : null;
         return holder == null ? null : holder.transaction();
     }
 
-    void enlist(TransactionId id, Member member, Consumer<Answer> answer) {
-        request(id, new CoordinatorEvent.Enlisted(member), answer);
+    void enlist(TransactionId id, Member member, Consumer<Response> response) {
+        request(id, new CoordinatorEvent.Enlisted(member), response);
     }
 
-    void commit(TransactionId id, @Nullable List<CommitMember> branches, Consumer<Answer> answer) {
-        request(id, new CoordinatorEvent.CommitRequested(branches), answer);
+    void commit(TransactionId id, @Nullable List<CommitMember> branches, Consumer<Response> response) {
+        request(id, new CoordinatorEvent.CommitRequested(branches), response);
     }
 
-    void abort(TransactionId id, Consumer<Answer> answer) {
-        request(id, new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)), answer);
+    void abort(TransactionId id, Consumer<Response> response) {
+        request(id, new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)), response);
     }
 
-    private void request(TransactionId id, CoordinatorEvent event, Consumer<Answer> answer) {
+    private void request(TransactionId id, CoordinatorEvent event, Consumer<Response> response) {
         Entry entry = table.get(id);
         OpenTransaction open = entry == null ? state().open(id) : null;
         if (open != null) {
             entry = takeOver(open);
         }
         if (entry == null) {
-            entry = consultations.recoverIfLost(id);
+            entry = acceptorClient.recoverIfLost(id);
         }
         if (entry == null) {
-            answer.accept(node.answerFromState(id));
+            response.accept(node.responseFromState(id));
             return;
         }
         Entry found = entry;
-        Step step = world.seams().lead(entry.role, event, now());
+        Step step = world.hooks().lead(entry.role, event, now());
         if (step.refusal() == RequestRefusal.ADOPTING) {
-            entry.deferred.add(() -> request(id, event, answer));
+            entry.deferred.add(() -> request(id, event, response));
         } else if (step.refusal() != null) {
-            answer.accept(step.refusal() == RequestRefusal.ALREADY_COMMITTED ? Answer.COMMITTED : Answer.REFUSED);
+            response.accept(step.refusal() == RequestRefusal.ALREADY_COMMITTED ? Response.COMMITTED : Response.REFUSED);
         } else if (event instanceof CoordinatorEvent.Enlisted) {
             advance(found, step, true);
-            if (step.append().isEmpty() || !world.seams().awaitsEnlistment()) {
-                answer.accept(Answer.DONE);
+            if (step.append().isEmpty() || !world.hooks().awaitsEnlistment()) {
+                response.accept(Response.DONE);
             } else {
-                found.enlisted.add(new Enlisted(step.append().get(0), answer));
+                found.enlisted.add(new Enlisted(step.append().get(0), response));
             }
         } else {
-            entry.waiters.add(answer);
+            entry.waiters.add(response);
             advance(found, step, false);
             reached(found);
         }
@@ -318,13 +318,13 @@ final class LeaderProcess implements LeaderTable {
             world.trace().moment("DECIDE dispatched");
         }
         if (step.append().stream().anyMatch(LogRecord.Learned.class::isInstance)) {
-            world.nemesis().leaderMayDie(node);
+            world.injector().leaderMayDie(node);
         }
         for (Message message : step.send()) {
             deliver(message, 0);
         }
         for (ReplicaRequest asked : step.requests()) {
-            consultations.consult(next.id(), asked, 0);
+            acceptorClient.consult(next.id(), asked, 0);
         }
         if (next.phase() == Phase.DEPOSED) {
             world.trace().moment("leader learned from a record that it is deposed");
@@ -345,9 +345,9 @@ final class LeaderProcess implements LeaderTable {
                                     : " " + next.reason().message()));
         }
         reached(entry);
-        if (world.seams().leaves(next) && table.get(next.id()) == entry) {
+        if (world.hooks().leaves(next) && table.get(next.id()) == entry) {
             table.remove(next.id());
-            finish(entry, node.answerFromState(next.id()));
+            finish(entry, node.responseFromState(next.id()));
         }
     }
 
@@ -372,7 +372,7 @@ final class LeaderProcess implements LeaderTable {
                     world.checker().preCommitTimedOut(id);
                     world.trace().moment("a leader waited in vain for a member to pre-commit");
                 }
-                advance(entry, world.seams().lead(entry.role, new CoordinatorEvent.TimerFired(), now()), false);
+                advance(entry, world.hooks().lead(entry.role, new CoordinatorEvent.TimerFired(), now()), false);
             }
         });
     }
@@ -380,31 +380,31 @@ final class LeaderProcess implements LeaderTable {
     private void reached(Entry entry) {
         Outcome outcome = entry.role.outcome();
         if (outcome != null && entry.role.phase() != Phase.PRE_COMMITTING) {
-            finish(entry, outcome == Outcome.COMMITTED ? Answer.COMMITTED : Answer.ABORTED);
+            finish(entry, outcome == Outcome.COMMITTED ? Response.COMMITTED : Response.ABORTED);
         }
     }
 
-    private void finish(Entry entry, Answer answer) {
-        tellEnlisted(entry, null, Answer.AGAIN);
+    private void finish(Entry entry, Response response) {
+        completeEnlistments(entry, null, Response.RETRY);
         if (!entry.waiters.isEmpty()) {
-            List<Consumer<Answer>> waiting = new ArrayList<>(entry.waiters);
+            List<Consumer<Response>> waiting = new ArrayList<>(entry.waiters);
             entry.waiters.clear();
-            node.says(entry.role.id(), answer);
-            waiting.forEach(waiter -> waiter.accept(answer));
+            node.checkResponse(entry.role.id(), response);
+            waiting.forEach(waiter -> waiter.accept(response));
         }
         Consumer<ApplyResult> begun = entry.begun;
-        if (begun != null && answer == Answer.AGAIN) {
+        if (begun != null && response == Response.RETRY) {
             entry.begun = null;
             begun.accept(ApplyResult.Known.DEAD);
         }
     }
 
-    /** Answers those who wait for this record, or, when there is none any more, all. */
-    private static void tellEnlisted(Entry entry, @Nullable LogRecord applied, Answer answer) {
+    /** Responds to the enlist requests that wait for the record, or to all of them if it is null. */
+    private static void completeEnlistments(Entry entry, @Nullable LogRecord applied, Response response) {
         for (Enlisted waiting : List.copyOf(entry.enlisted)) {
             if (applied == null || waiting.record().equals(applied)) {
                 entry.enlisted.remove(waiting);
-                waiting.answer().accept(answer);
+                waiting.response().accept(response);
             }
         }
     }
@@ -428,10 +428,10 @@ final class LeaderProcess implements LeaderTable {
         if (begun != null) {
             begun.accept(result);
         }
-        tellEnlisted(entry, record, result == ApplyResult.Known.APPLIED ? Answer.DONE : Answer.REFUSED);
+        completeEnlistments(entry, record, result == ApplyResult.Known.APPLIED ? Response.DONE : Response.REFUSED);
         OpenTransaction standing = state().open(ofTransaction.transaction());
         CoordinatorEvent event = new CoordinatorEvent.Applied(ofTransaction, result, standing);
-        advance(entry, world.seams().lead(entry.role, event, now()), false);
+        advance(entry, world.hooks().lead(entry.role, event, now()), false);
     }
 
     // Messages.
@@ -451,7 +451,7 @@ final class LeaderProcess implements LeaderTable {
                             node.id(),
                             process.place(),
                             "message",
-                            () -> process.receive(message, node.horizon(), reply -> comeBack(process, message, reply)));
+                            () -> process.receive(message, node.horizon(), reply -> sendReply(process, message, reply)));
         }
         scheduler.after(backoff(attempt), "send again", () -> repeat(message, attempt + 1));
     }
@@ -473,7 +473,7 @@ final class LeaderProcess implements LeaderTable {
         }
     }
 
-    private void comeBack(ParticipantProcess process, Message message, Reply reply) {
+    private void sendReply(ParticipantProcess process, Message message, Reply reply) {
         world.network().send(process.place(), node.id(), "reply", () -> replied(message, reply));
     }
 
@@ -481,7 +481,7 @@ final class LeaderProcess implements LeaderTable {
         Entry entry = table.get(message.transaction());
         if (alive && entry != null) {
             CoordinatorEvent event = new CoordinatorEvent.Replied(message, reply);
-            advance(entry, world.seams().lead(entry.role, event, now()), false);
+            advance(entry, world.hooks().lead(entry.role, event, now()), false);
         }
     }
 }

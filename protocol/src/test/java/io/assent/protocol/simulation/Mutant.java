@@ -2,7 +2,7 @@ package io.assent.protocol.simulation;
 
 import java.util.function.Supplier;
 
-/** The rules, each dropped by one decorator. The simulator must notice every one. */
+/** The variants of the simulated system that each remove one rule. The simulator must detect all of them. */
 enum Mutant {
     M1("G1", "a record applies in whatever term its entry has", CoordinatorMutants.NoFence::new),
     M2("U1", "absent means aborted, whatever term was applied last", CoordinatorMutants.AbsentMeansAborted::new),
@@ -15,7 +15,7 @@ enum Mutant {
     M9("P4", "a commit of a branch that is not there counts as done", ParticipantMutants.MissingMeansCommitted::new),
     M10("1.4", "a transaction is forgotten before all acknowledged", CoordinatorMutants.SendingMeansAcknowledged::new),
     M11("3.3", "recovery proposes ABORTED, whatever is accepted", PaxosMutants.RecoveryAborts::new),
-    M12("3.3", "that nobody voted is answered without acceptance", PaxosMutants.NoVotesMeansAborted::new),
+    M12("3.3", "an abort is reported before acceptors accept it", PaxosMutants.NoVotesMeansAborted::new),
     M13("Q1", "an acceptor that lost its disk comes back under its name", PaxosMutants.AcceptorForgets::new),
     M14(
             "1.3",
@@ -30,10 +30,10 @@ enum Mutant {
     M19("G1", "an abort of an absent transaction leaves no record", CoordinatorMutants.AbortOfAbsentIgnored::new),
     M20("G5", "a record refused for its owner is read as dead", CoordinatorMutants.OwnedMeansDead::new),
     M21("Q5", "a NO is relayed at ballot 0", PaxosMutants.NoIsRelayed::new),
-    M22("Q6", "what only acceptors know is forgotten", PaxosMutants.ForgetsWithoutSealing::new, 340),
+    M22("Q6", "the horizon advances without a seal", PaxosMutants.ForgetsWithoutSealing::new, 340),
     M24("L8", "the token is not compared", ParticipantMutants.TokenIgnored::new, 1_310),
     M25("L8", "the calls are not compared", ParticipantMutants.CallsIgnored::new),
-    M26("1.2", "ABORTED is told before it is applied", CoordinatorMutants.AbortBeforeApply::new),
+    M26("1.2", "ABORTED is reported before it is applied", CoordinatorMutants.AbortBeforeApply::new),
     M27("Q8", "the leader aborts from memory after PREPARE", PaxosMutants.AbortFromMemory::new),
     M29("1.5", "one-phase commit for a resource that cannot prove it", ParticipantMutants.OnePhaseWithoutProof::new),
     M30(
@@ -52,9 +52,9 @@ enum Mutant {
             "L7",
             "a transaction leaves the table when its decision is dispatched",
             CoordinatorMutants.DispatchedMeansOver::new),
-    M36("U3", "an outcome that stands is not looked for", CoordinatorMutants.OutcomeOverlooked::new),
-    M37("U4", "what is forgotten is answered ABORTED", CoordinatorMutants.ForgottenMeansAborted::new),
-    M38("P1", "YES is said before prepare has ended", ParticipantMutants.YesBeforePrepare::new),
+    M36("U3", "a lookup ignores a recorded outcome", CoordinatorMutants.OutcomeOverlooked::new),
+    M37("U4", "an expired transaction reads as ABORTED", CoordinatorMutants.ForgottenMeansAborted::new),
+    M38("P1", "YES is sent before prepare has ended", ParticipantMutants.YesBeforePrepare::new),
     M39("P3", "the row of a branch comes with its commit", ParticipantMutants.RowComesLate::new),
     M40("P5", "an ABORT rolls back whatever branch is prepared", ParticipantMutants.AbortOfAnyBranch::new),
     M41(
@@ -62,15 +62,15 @@ enum Mutant {
             "a PREPARE of an older term is answered NO, and rolls back what is prepared",
             ParticipantMutants.StalePrepareRollsBack::new,
             1_740),
-    M42("P7", "rows of branches go by age", ParticipantMutants.RowsGoByAge::new),
+    M42("P7", "branch rows are deleted by age", ParticipantMutants.RowsGoByAge::new),
     M43("P8", "a prepared branch gives its connection back", ParticipantMutants.ConnectionGivenBack::new),
     M44("P10", "an error that the application swallowed is not noticed", ParticipantMutants.ErrorSwallowed::new),
-    M45("1.6", "a keyed begin is told before it is applied", CoordinatorMutants.BeginToldEarly::new),
-    M46("1.6", "a new leader leaves alone what it finds enrolled", CoordinatorMutants.EnrolledLeftAlone::new),
+    M45("1.6", "a keyed begin returns before it is applied", CoordinatorMutants.EarlyBeginReply::new),
+    M46("1.6", "a new leader ignores enrolled transactions", CoordinatorMutants.EnrolledLeftAlone::new),
     M47("1.9", "a prepared branch commits by itself at its deadline", ParticipantMutants.PreparedCommits::new),
     M58("F4", "PRE_COMMIT is acknowledged and not written down", ThreePhaseMutants.KnownIsNotWritten::new),
-    M59("V", "a look-up that tells COMMITTED makes an uncertain branch show it", ThreePhaseMutants.LookUpShows::new),
-    M60("V", "COMMIT follows before all have pre-committed", ThreePhaseMutants.NobodyIsWaitedFor::new),
+    M59("V", "a lookup commits a branch that has not pre-committed", ThreePhaseMutants.LookupCommits::new),
+    M60("V", "COMMIT follows before all have pre-committed", ThreePhaseMutants.SkipsPreCommitWait::new),
     M61("T1", "peers are asked in two-phase commit", ThreePhaseMutants.PeersInTwoPhase::new, 2_000),
     M62(
             "section 4",
@@ -103,15 +103,15 @@ enum Mutant {
             "late work is begun below a horizon that another instance was told",
             ParticipantMutants.WorksBelowHorizon::new,
             5_363_550),
-    M71("L9", "a branch is not enlisted where its answer may not name it", EnlistingMutants.NobodyEnlists::new),
-    M72("L9", "a call is answered though its branch could not be enlisted", EnlistingMutants.AnswersAnyway::new),
+    M71("L9", "a branch is not enlisted although its header may be lost", EnlistingMutants.NoEnlistment::new),
+    M72("L9", "a call is answered though its branch could not be enlisted", EnlistingMutants.IgnoresEnlistFailure::new),
     M73("L9", "a branch is enlisted after its call was answered", EnlistingMutants.EnlistsLate::new),
-    M74("L9", "a field that is missing on a proven path is ignored", EnlistingMutants.MissingFieldIgnored::new),
+    M74("L9", "a header that is missing on a proven path is ignored", EnlistingMutants.MissingHeaderIgnored::new),
     M75("L9", "an enlistment is forgotten before the commit", EnlistingMutants.EnlistmentForgotten::new),
-    M76("L9", "a later leader goes on without what enlisted itself", EnlistingMutants.AdoptedWithoutEnlistments::new),
-    M77("L9", "an enlistment is answered before the log has it", EnlistingMutants.EnlistmentToldEarly::new, 430),
+    M76("L9", "a later leader ignores earlier enlistments", EnlistingMutants.AdoptedWithoutEnlistments::new),
+    M77("L9", "an enlistment is answered before the log has it", EnlistingMutants.EarlyEnlistReply::new, 430),
     M78("L9", "a branch enlists itself with the calls that it counted", EnlistingMutants.CallsOfItsOwn::new),
-    M79("L9", "a service does not enlist what its answer may not name", EnlistingMutants.OthersLeftOut::new),
+    M79("L9", "an intermediary does not enlist downstream branches", EnlistingMutants.OthersLeftOut::new),
     M80(
             "L8",
             "an answer names the branch though its call has not touched it",
@@ -129,18 +129,18 @@ enum Mutant {
     private final String drops;
 
     @SuppressWarnings("ImmutableEnumChecker") // A reference to a constructor.
-    private final Supplier<Seams> seams;
+    private final Supplier<Hooks> hooks;
 
     private final long from;
 
-    Mutant(String rule, String drops, Supplier<Seams> seams) {
-        this(rule, drops, seams, 1);
+    Mutant(String rule, String drops, Supplier<Hooks> hooks) {
+        this(rule, drops, hooks, 1);
     }
 
-    Mutant(String rule, String drops, Supplier<Seams> seams, long from) {
+    Mutant(String rule, String drops, Supplier<Hooks> hooks, long from) {
         this.rule = rule;
         this.drops = drops;
-        this.seams = seams;
+        this.hooks = hooks;
         this.from = from;
     }
 
@@ -153,15 +153,15 @@ enum Mutant {
     }
 
     /**
-     * The seed from which on it is looked for, without {@link Faults} and then with them: near one that shows a rule
-     * whose loss shows in few.
+     * Returns the seed at which the search starts, first without {@link Faults} and then with them. If few seeds detect
+     * the mutant, this is close to one that does.
      */
     long from() {
         return from;
     }
 
-    /** The decorator that drops the rule, for one run. */
-    Seams seams() {
-        return seams.get();
+    /** Creates the hooks that remove the rule in one run. */
+    Hooks hooks() {
+        return hooks.get();
     }
 }

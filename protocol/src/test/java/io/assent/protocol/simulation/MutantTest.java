@@ -8,39 +8,40 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Every rule is needed: without it an invariant breaks. Stops soon after the first seed that shows it; with
- * {@code -Dassent.sim.mutants.seeds=2000} it counts in how many of the seeds from 1 on each is caught, and by what;
- * {@code -Dassent.sim.mutant=M7.} looks at those alone whose names match.
+ * Tests that the simulator detects an invariant violation for every {@link Mutant}, each of which removes one rule.
+ *
+ * <p>The search stops soon after the first violation. {@code -Dassent.sim.mutants.seeds=2000} instead counts the
+ * violations in that many seeds. {@code -Dassent.sim.mutant=M7.} selects mutants by a regular expression.
  */
 @SystemTest
 class MutantTest {
 
-    private static final int AT_ONCE = 50;
+    private static final int BATCH_SIZE = 50;
     private static final long COUNTED = Long.getLong("assent.sim.mutants.seeds", 0);
-    private static final String WHICH = System.getProperty("assent.sim.mutant", ".*");
-    private static final long MOST = Math.max(COUNTED, 5_000);
+    private static final String NAME_PATTERN = System.getProperty("assent.sim.mutant", ".*");
+    private static final long MAX_SEEDS = Math.max(COUNTED, 5_000);
 
     @ParameterizedTest
     @EnumSource
-    void isCaught(Mutant mutant) {
-        assumeTrue(mutant.name().matches(WHICH));
-        Survey survey = new Survey();
+    void simulatorDetectsAnInvariantViolationWhenAProtocolRuleIsRemoved(Mutant mutant) {
+        assumeTrue(mutant.name().matches(NAME_PATTERN));
+        RunStatistics statistics = new RunStatistics();
         long from = COUNTED > 0 ? 1 : mutant.from();
         long next = from;
         if (from > 1) {
-            survey.add(Runs.plain(from, AT_ONCE, mutant::seams));
+            statistics.add(Runs.plain(from, BATCH_SIZE, mutant::hooks));
         }
-        while (survey.seeds() < MOST
-                && (survey.seeds() < COUNTED || survey.failures().isEmpty())) {
-            survey.add(Runs.all(next, AT_ONCE, mutant::seams));
-            next += AT_ONCE;
+        while (statistics.seeds() < MAX_SEEDS
+                && (statistics.seeds() < COUNTED || statistics.failures().isEmpty())) {
+            statistics.add(Runs.all(next, BATCH_SIZE, mutant::hooks));
+            next += BATCH_SIZE;
         }
-        assertThat(survey.failures())
+        assertThat(statistics.failures())
                 .as("%s: %s", mutant, mutant.drops())
                 .anyMatch(outcome -> outcome.failure() instanceof Violation);
-        System.out.println("| " + mutant + " | " + mutant.rule() + " | " + mutant.drops() + " | " + survey.caughtBy()
-                + " | " + survey.failures().get(0).seed() + " | "
-                + survey.failures().size() + " of " + survey.seeds()
+        System.out.println("| " + mutant + " | " + mutant.rule() + " | " + mutant.drops() + " | " + statistics.caughtBy()
+                + " | " + statistics.failures().get(0).seed() + " | "
+                + statistics.failures().size() + " of " + statistics.seeds()
                 + " |");
     }
 }

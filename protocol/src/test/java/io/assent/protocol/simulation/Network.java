@@ -3,17 +3,17 @@ package io.assent.protocol.simulation;
 import java.util.Arrays;
 
 /**
- * Loses, duplicates, delays and reorders what is sent, and brings some of it again much later. Places are numbered:
- * coordinator nodes first, then participants' processes, then clients; a link has a direction.
+ * Simulates a network that loses, duplicates, delays and reorders messages over directed links. An address, called a
+ * place, is an index: coordinators come first, then participant processes, then clients.
  */
 final class Network {
 
     private final Scheduler scheduler;
-    private final Swarm.Wire wire;
+    private final RunConfig.NetworkConfig wire;
     private final boolean[][] cut;
     private boolean healed;
 
-    Network(Scheduler scheduler, Swarm.Wire wire, int places) {
+    Network(Scheduler scheduler, RunConfig.NetworkConfig wire, int places) {
         this.scheduler = scheduler;
         this.wire = wire;
         cut = new boolean[places][places];
@@ -23,7 +23,7 @@ final class Network {
         send(from, to, label, delivery, 1);
     }
 
-    /** A business call, or its answer: troubled less than the protocol, or hardly any work would come to its commit. */
+    /** Sends a business call or its response with lower fault rates, so that enough transactions reach their commit. */
     void call(int from, int to, String label, Runnable delivery) {
         send(from, to, label, delivery, 0.25);
     }

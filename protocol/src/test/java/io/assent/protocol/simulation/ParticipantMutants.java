@@ -15,12 +15,12 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decorators that drop a rule of the participants, or of what they may expect of their databases. */
+/** Mutants that each remove a rule of the participants or a guarantee of their databases. */
 final class ParticipantMutants {
 
     private ParticipantMutants() {}
 
-    static final class PreparedGivesUp extends Seams {
+    static final class PreparedGivesUp extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean givesUp =
@@ -29,22 +29,22 @@ final class ParticipantMutants {
         }
     }
 
-    static final class NoTombstone extends Seams {
+    static final class NoTombstone extends Hooks {
         @Override
-        boolean buries() {
+        boolean writesTombstones() {
             return false;
         }
     }
 
-    static final class MissingMeansCommitted extends Seams {
+    static final class MissingMeansCommitted extends Hooks {
         @Override
         boolean takesMissingForCommitted() {
             return true;
         }
     }
 
-    /** Makes messages name the work that is there. */
-    private abstract static class Uncompared extends Seams {
+    /** Disables a check by rewriting messages to match the branch's actual work. */
+    private abstract static class Uncompared extends Hooks {
 
         abstract @Nullable String token(@Nullable Work work, @Nullable String named);
 
@@ -110,7 +110,7 @@ final class ParticipantMutants {
         }
     }
 
-    static final class RebuiltSaysYes extends Seams {
+    static final class RebuiltSaysYes extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean rebuilt = branch.isInDoubt() && branch.work() == null && branch.operation() == null;
@@ -122,14 +122,14 @@ final class ParticipantMutants {
         }
     }
 
-    static final class OnePhaseWithoutProof extends Seams {
+    static final class OnePhaseWithoutProof extends Hooks {
         @Override
         boolean provesOnePhase() {
             return false;
         }
     }
 
-    static final class PreparedCommits extends Seams {
+    static final class PreparedCommits extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean givesUp =
@@ -138,7 +138,7 @@ final class ParticipantMutants {
         }
     }
 
-    static final class YesBeforePrepare extends Seams {
+    static final class YesBeforePrepare extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             BranchStep step = super.participate(branch, event);
@@ -154,23 +154,23 @@ final class ParticipantMutants {
         }
     }
 
-    static final class RowComesLate extends Seams {
+    static final class RowComesLate extends Hooks {
         @Override
         boolean rowComesWithWork() {
             return false;
         }
     }
 
-    static final class AbortOfAnyBranch extends Seams {
+    static final class AbortOfAnyBranch extends Hooks {
         @Override
-        TransactionId meant(TransactionId told, Collection<TransactionId> prepared) {
+        TransactionId rollbackTarget(TransactionId told, Collection<TransactionId> prepared) {
             return prepared.contains(told)
                     ? told
                     : prepared.stream().findFirst().orElse(told);
         }
     }
 
-    static final class StalePrepareRollsBack extends Seams {
+    static final class StalePrepareRollsBack extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean stale = branch.isInDoubt()
@@ -186,28 +186,28 @@ final class ParticipantMutants {
         }
     }
 
-    static final class RowsGoByAge extends Seams {
+    static final class RowsGoByAge extends Hooks {
         @Override
         boolean keepsRows() {
             return false;
         }
     }
 
-    static final class WorksBelowHorizon extends Seams {
+    static final class WorksBelowHorizon extends Hooks {
         @Override
-        boolean looksAtHorizonBeforeWork() {
+        boolean checksHorizonBeforeWork() {
             return false;
         }
     }
 
-    static final class ConnectionGivenBack extends Seams {
+    static final class ConnectionGivenBack extends Hooks {
         @Override
-        boolean pins() {
+        boolean keepsConnection() {
             return false;
         }
     }
 
-    static final class ErrorSwallowed extends Seams {
+    static final class ErrorSwallowed extends Hooks {
         @Override
         boolean noticesErrors() {
             return false;

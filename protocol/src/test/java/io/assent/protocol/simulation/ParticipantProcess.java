@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One process of a participant: branches in memory, and the execution of what their role asks for. */
+/** Simulates a participant instance, which keeps branches in memory and executes their actions. */
 final class ParticipantProcess {
 
     static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
@@ -39,9 +39,9 @@ final class ParticipantProcess {
     private final String participant;
     private final int instance;
     private final int place;
-    private final Resource resource;
-    private final Doubts doubts;
-    private final Enlisting enlisting;
+    private final DatabaseDriver resource;
+    private final InDoubtResolver resolver;
+    private final BranchEnlister enlister;
     private final Map<TransactionId, Slot> slots = new TreeMap<>();
     private boolean up = true;
     private int life;
@@ -74,15 +74,15 @@ final class ParticipantProcess {
         }
     }
 
-    ParticipantProcess(Simulation world, String participant, int instance, int place, Resource resource) {
+    ParticipantProcess(Simulation world, String participant, int instance, int place, DatabaseDriver resource) {
         this.world = world;
         this.scheduler = world.scheduler();
         this.participant = participant;
         this.instance = instance;
         this.place = place;
         this.resource = resource;
-        doubts = new Doubts(this, world);
-        enlisting = new Enlisting(world, place, name());
+        resolver = new InDoubtResolver(this, world);
+        enlister = new BranchEnlister(world, place, name());
     }
 
     String name() {
@@ -110,12 +110,12 @@ final class ParticipantProcess {
         return resource.database();
     }
 
-    /** The number of the life in which the process is: it changes when the process dies. */
+    /** Returns a counter that increases with every crash. */
     int life() {
         return life;
     }
 
-    /** Whether this is still the branch that the process has in hand. */
+    /** Returns whether the process still has this branch in memory and has not crashed since. */
     boolean has(Slot slot, int since) {
         return since == life && up && slots.get(slot.branch.transaction()) == slot;
     }
@@ -124,7 +124,7 @@ final class ParticipantProcess {
         return up;
     }
 
-    // Life.
+    // Crash and recovery.
 
     void crash() {
         world.trace().line(name(), () -> "is killed");
@@ -157,12 +157,12 @@ final class ParticipantProcess {
         scheduler.after(scheduler.between(1, 200), "recover", () -> recover(life));
     }
 
-    /** At start and now and then: what the database lists as prepared and memory does not know is looked up. */
+    /** Recovers the branches that the database lists as prepared. Runs at startup and then periodically. */
     void recover(int since) {
         if (!up || since != life) {
             return;
         }
-        if (!world.seams().keepsRows()) {
+        if (!world.hooks().keepsRows()) {
             resource.database().forgetAll();
         }
         for (TransactionId id : resource.database().inDoubt()) {
@@ -176,10 +176,9 @@ final class ParticipantProcess {
     }
 
     private Slot slot(TransactionId id) {
-        return slots.computeIfAbsent(id, any -> {
-            // Another instance may have been told a higher one, which the database keeps.
-            return new Slot(ParticipantBranch.unknown(id, participant, knownHorizon.covers(id)));
-        });
+        // The database may hold a higher horizon that another instance received.
+        return slots.computeIfAbsent(
+                id, any -> new Slot(ParticipantBranch.unknown(id, participant, knownHorizon.covers(id))));
     }
 
     // Messages.
@@ -218,7 +217,7 @@ final class ParticipantProcess {
         }
     }
 
-    /** One after the other, but for what may meet a running unit. */
+    /** Queues an event while the branch is busy, unless the event may interrupt a running unit of work. */
     private void arrive(Slot slot, Runnable event, boolean meetsUnit) {
         if (!slot.isBusy() || meetsUnit) {
             event.run();
@@ -237,28 +236,28 @@ final class ParticipantProcess {
             slot.session = null;
         } else if (slot.branch.isInDoubt()
                 && slot.session != null
-                && !world.seams().pins()) {
+                && !world.hooks().keepsConnection()) {
             resource.database().rollBackPrepared(slot.branch.transaction(), slot.session, true);
             slot.session = null;
         }
         if (!slot.isBusy() && slot.branch.mayBeDropped() && scheduler.chance(0.3)) {
             slots.remove(slot.branch.transaction(), slot);
         }
-        doubts.begin(slot);
+        resolver.begin(slot);
     }
 
     // Work.
 
-    void call(Call call, Consumer<Call.Answer> answer) {
+    void call(Call call, Consumer<Call.Response> response) {
         if (!up) {
             return;
         }
         Slot slot = slot(call.transaction());
         if (call.units() == 0) {
-            answer.accept(new Call.Answer(true, null, world.seams().workOfUntouched(slot.branch.work()), null));
+            response.accept(new Call.Response(true, null, world.hooks().workOfUntouched(slot.branch.work()), null));
             return;
         }
-        arrive(slot, () -> begin(slot, new RunningCall(call, answer)), false);
+        arrive(slot, () -> begin(slot, new RunningCall(call, response)), false);
     }
 
     private void begin(Slot slot, RunningCall running) {
@@ -307,14 +306,14 @@ final class ParticipantProcess {
                 && (effect == null
                         || !last
                         || resource.database().work(session, effect)
-                        || !world.seams().noticesErrors());
+                        || !world.hooks().noticesErrors());
         running.failed = !good;
         feed(slot, new BranchEvent.UnitEnded(good));
-        goOn(slot);
+        continueCall(slot);
     }
 
-    /** After a unit, and whatever followed from it, has ended: the next unit, the vote, or the answer. */
-    private void goOn(Slot slot) {
+    /** Continues a call after a unit of work with the next unit, the enlistment, the vote or the response. */
+    private void continueCall(Slot slot) {
         RunningCall running = slot.running;
         if (running == null || slot.unitRuns || slot.branch.operation() != null || !running.begun) {
             settle(slot);
@@ -322,7 +321,7 @@ final class ParticipantProcess {
         }
         boolean alive = slot.branch.condition() instanceof BranchCondition.Working;
         if (running.failed || !alive) {
-            answer(slot, new Call.Answer(false, null, null, Vote.NO));
+            response(slot, new Call.Response(false, null, null, Vote.NO));
         } else if (running.unitsLeft > 0) {
             begin(slot, running);
         } else if (isToEnlist(slot, running)) {
@@ -331,16 +330,16 @@ final class ParticipantProcess {
             slot.lastWork = slot.branch.work();
             feed(slot, new BranchEvent.VoteRequested());
         } else {
-            answer(slot, new Call.Answer(true, null, slot.branch.work(), null));
+            response(slot, new Call.Response(true, null, slot.branch.work(), null));
         }
     }
 
     private boolean isToEnlist(Slot slot, RunningCall running) {
         Work work = slot.branch.work();
-        return !running.enlisted && work != null && enlisting.isDue(running.call, work);
+        return !running.enlisted && work != null && enlister.isDue(running.call, work);
     }
 
-    /** Messages wait meanwhile, as they do while a unit runs; a branch that could not be enlisted is rolled back. */
+    /** Enlists the branch, and rolls it back if that fails. Messages are queued meanwhile. */
     private void enlist(Slot slot, RunningCall running) {
         Work work = slot.branch.work();
         if (running.enlists || work == null) {
@@ -348,22 +347,22 @@ final class ParticipantProcess {
         }
         running.enlists = true;
         int since = life;
-        enlisting.enlist(slot.branch.transaction(), asMember(), work, mayAnswer -> {
+        enlister.enlist(slot.branch.transaction(), asMember(), work, mayAnswer -> {
             if (since == life && slot.running == running) {
                 running.enlisted = true;
                 if (!mayAnswer && slot.branch.operation() == null) {
                     feed(slot, new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN));
                 }
-                goOn(slot);
+                continueCall(slot);
             }
         });
     }
 
-    private void answer(Slot slot, Call.Answer answer) {
+    private void response(Slot slot, Call.Response response) {
         RunningCall running = slot.running;
         slot.running = null;
         if (running != null) {
-            running.answer.accept(answer);
+            running.response.accept(response);
         }
         settle(slot);
     }
@@ -381,11 +380,11 @@ final class ParticipantProcess {
         }
     }
 
-    // The role.
+    // The branch's state machine.
 
     void feed(Slot slot, BranchEvent event) {
         PendingOperation operation = slot.branch.operation();
-        BranchStep step = world.seams().participate(slot.branch, event);
+        BranchStep step = world.hooks().participate(slot.branch, event);
         slot.answersPreCommit = event instanceof BranchEvent.MessageReceived received
                 ? received.message() instanceof Message.PreCommit
                 : operation != null
@@ -411,7 +410,7 @@ final class ParticipantProcess {
             case BranchAction.ReportVote a -> voted(slot, a.vote());
             case BranchAction.Reply a -> reply(slot, a.reply());
             case BranchAction.ReportNotice a -> note(slot, a.notice());
-            case BranchAction.QueryPeers a -> doubts.askPeers(slot, a);
+            case BranchAction.QueryPeers a -> resolver.queryPeers(slot, a);
         }
     }
 
@@ -419,7 +418,7 @@ final class ParticipantProcess {
         RunningCall running = slot.running;
         if (running != null) {
             boolean touched = running.begun;
-            answer(slot, new Call.Answer(false, reason, null, touched ? Vote.NO : null));
+            response(slot, new Call.Response(false, reason, null, touched ? Vote.NO : null));
         }
     }
 
@@ -428,7 +427,7 @@ final class ParticipantProcess {
         RunningCall running = slot.running;
         Work work = vote == Vote.NO ? null : slot.lastWork;
         if (running != null) {
-            answer(slot, new Call.Answer(vote != Vote.NO, null, work, vote));
+            response(slot, new Call.Response(vote != Vote.NO, null, work, vote));
         }
     }
 
@@ -443,7 +442,7 @@ final class ParticipantProcess {
         world.trace().line(name(), () -> "says " + world.describe(reply));
         List<Asked> answered = new ArrayList<>();
         for (Asked asked : slot.asked) {
-            // What acknowledges a PRE_COMMIT does not acknowledge the COMMIT that has come meanwhile.
+            // The acknowledgement of PRE_COMMIT does not cover a COMMIT that arrived meanwhile.
             boolean other = slot.answersPreCommit && asked.message() instanceof Message.Commit;
             if (!other && asked.message().acceptsReply(reply)) {
                 answered.add(asked);
@@ -451,7 +450,7 @@ final class ParticipantProcess {
         }
         slot.asked.removeAll(answered);
         if (reply instanceof Reply.Voted voted && voted.vote() == Vote.YES) {
-            world.nemesis().voterMayBeStranded(place);
+            world.injector().voterMayBeStranded(place);
         }
         world.trace().moment("about to send " + reply.getClass().getSimpleName());
         if (reply instanceof Reply.StateReported state && state.state() != BranchState.NOT_VOTED) {
@@ -481,14 +480,14 @@ final class ParticipantProcess {
     private void execute(Slot slot, BranchAction.Reporting action) {
         int since = life;
         resource.execute(
-                new Resource.Order(
+                new DatabaseDriver.Command(
                         slot.branch.transaction(), slot.session, action, () -> since == life, this::crashAndRestart),
                 session -> slot.session = session,
                 event -> {
                     if (since == life) {
-                        doubts.mayFinishAlone(slot, event);
+                        resolver.mayFinishAlone(slot, event);
                         feed(slot, event);
-                        goOn(slot);
+                        continueCall(slot);
                     }
                 });
     }

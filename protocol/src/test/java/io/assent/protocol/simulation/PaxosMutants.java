@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Decorators that drop a rule of Paxos Commit. */
+/** Mutants that each remove a rule of Paxos Commit. */
 final class PaxosMutants {
 
     private PaxosMutants() {}
@@ -34,7 +34,7 @@ final class PaxosMutants {
         return id.protocol() == Protocol.PAXOS_COMMIT;
     }
 
-    /** As if every acceptor had accepted the abort in this ballot. */
+    /** Continues a step as if every acceptor had accepted the abort in the given ballot. */
     private static Step aborted(Step step, PaxosCommitCoordinator role, Ballot ballot, long now) {
         AcceptorRequest.Phase2a abort = new AcceptorRequest.Phase2a(role.id(), ballot, Proposal.ABORT);
         Step last = step;
@@ -48,7 +48,7 @@ final class PaxosMutants {
         return last;
     }
 
-    static final class RecoveryAborts extends Seams {
+    static final class RecoveryAborts extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             return event instanceof CoordinatorEvent.ReplicaReplied consulted
@@ -64,7 +64,7 @@ final class PaxosMutants {
         }
     }
 
-    static final class NoVotesMeansAborted extends Seams {
+    static final class NoVotesMeansAborted extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
@@ -80,28 +80,28 @@ final class PaxosMutants {
         }
     }
 
-    static final class AcceptorForgets extends Seams {
+    static final class AcceptorForgets extends Hooks {
         @Override
         boolean forgetsPromises() {
             return true;
         }
     }
 
-    static final class WipedComesBack extends Seams {
+    static final class WipedComesBack extends Hooks {
         @Override
         boolean comesBackWiped() {
             return true;
         }
     }
 
-    static final class TornEndStays extends Seams {
+    static final class TornEndStays extends Hooks {
         @Override
         boolean cutsTornEnds() {
             return false;
         }
     }
 
-    static final class NoIsRelayed extends Seams {
+    static final class NoIsRelayed extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             return isPaxosCommit(role.id())
@@ -118,7 +118,7 @@ final class PaxosMutants {
         }
     }
 
-    static final class AbortFromMemory extends Seams {
+    static final class AbortFromMemory extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
@@ -130,7 +130,7 @@ final class PaxosMutants {
         }
     }
 
-    static final class AbsentMeansAborted extends Seams {
+    static final class AbsentMeansAborted extends Hooks {
         @Override
         OutcomeReader.Result read(GroupState state, OutcomeReader.@Nullable BirthTable table, TransactionId id) {
             boolean later = state.founded() != null
@@ -142,42 +142,42 @@ final class PaxosMutants {
         }
     }
 
-    static final class ForgetsWithoutSealing extends Seams {
+    static final class ForgetsWithoutSealing extends Hooks {
         @Override
         boolean seals() {
             return false;
         }
     }
 
-    static final class SettlesWithoutSealing extends Seams {
+    static final class SettlesWithoutSealing extends Hooks {
         @Override
         boolean sealsBeforeSettling() {
             return false;
         }
     }
 
-    static final class SettlesBeforeItIsLearned extends Seams {
+    static final class SettlesBeforeItIsLearned extends Hooks {
         @Override
         boolean isUndecided(Settlement settlement, GroupState state, TransactionId id, @Nullable CoordinatorRole role) {
             return settlement.isUndecided(id) && (role == null || role.outcome() == null);
         }
     }
 
-    static final class BallotBelowTheFloor extends Seams {
+    static final class BallotBelowTheFloor extends Hooks {
         @Override
         boolean isUndecided(Settlement settlement, GroupState state, TransactionId id, @Nullable CoordinatorRole role) {
             return isPaxosCommit(id) && state.read(id) instanceof TransactionStatus.Absent;
         }
     }
 
-    static final class LeavesBeforeItIsLearned extends Seams {
+    static final class LeavesBeforeItIsLearned extends Hooks {
         @Override
         boolean leaves(CoordinatorRole role) {
             return super.leaves(role) || isPaxosCommit(role.id()) && role.phase() == Phase.COMMITTING;
         }
     }
 
-    static final class ForgottenMeansExpired extends Seams {
+    static final class ForgottenMeansExpired extends Hooks {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);

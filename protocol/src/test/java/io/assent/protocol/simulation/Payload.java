@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
-/** What an entry carries: the term of the leader that wrote the records, and these. */
+/** The content of a log entry: a batch of records and the term of the leader that wrote them. */
 record Payload(long term, List<LogRecord> records) {
 
     byte[] toByteArray() {

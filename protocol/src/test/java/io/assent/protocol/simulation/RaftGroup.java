@@ -9,9 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small Raft: terms, votes that compare logs, replication with conflicts, commitment of own-term entries only,
- * snapshots. An election happens in one moment, with a majority picked by chance, so that a deposed leader often does
- * not know; suffixes get lost, and come back.
+ * Models Raft with terms, elections, log conflicts, commitment and snapshots. An election is one atomic step with a
+ * random majority, so a deposed leader often keeps running, and uncommitted entries may or may not survive.
  */
 final class RaftGroup {
 
@@ -23,20 +22,20 @@ final class RaftGroup {
     private final Host host;
     private final List<Replica> replicas = new ArrayList<>();
 
-    /** What the group tells the nodes on which its replicas live. */
+    /** Receives the Raft events of the replicas. */
     interface Host {
-        /** This replica leads: its own first entry of the term, and with it every older one, is applied. */
+        /** Called when a new leader has applied the first entry of its term. */
         void gained(Replica replica, long term);
 
         void lost(Replica replica);
 
-        /** Entries of this replica, which were never committed, are about to be replaced. */
+        /** Called before uncommitted entries of a replica are overwritten. */
         void suffixLost(Replica replica);
 
-        /** A snapshot took the place of what this replica had. */
+        /** Called after a replica has installed a snapshot. */
         void installed(Replica replica);
 
-        /** Apply the next committed entry. */
+        /** Applies the next committed entry. */
         void apply(Replica replica, int index, Entry entry);
     }
 
@@ -112,7 +111,7 @@ final class RaftGroup {
         appendOwn(leader, new Entry(leader.term, new byte[0]), null);
     }
 
-    /** A higher term was seen: whoever leads a lower one stops. */
+    /** Advances a replica to a higher term. A leader steps down. */
     private void see(Replica replica, long term) {
         if (term > replica.term) {
             replica.term = term;
@@ -124,7 +123,7 @@ final class RaftGroup {
         }
     }
 
-    /** Takes a batch in, in the replica's present term, whoever hands it over; false when the replica does not lead. */
+    /** Appends a batch in the replica's current term, regardless of its author. Returns false on a non-leader. */
     boolean submit(Replica replica, byte[] payload, Submission submission) {
         if (!replica.up || !replica.leading) {
             return false;
@@ -185,7 +184,7 @@ final class RaftGroup {
         acknowledge(follower, leader.id, term, snapshot.index(), true);
     }
 
-    /** Tells a leader of an earlier term that it is none any more. */
+    /** Rejects a request of an earlier term, which makes its sender step down. Returns whether it was rejected. */
     private boolean refuses(Replica follower, int leader, long term) {
         long higher = follower.term;
         if (term < higher) {

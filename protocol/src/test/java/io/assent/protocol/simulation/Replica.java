@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One replica of the log: what it keeps on disk, what it forgets when it crashes, and the state that it applies. */
+/** One replica of a {@link RaftGroup}, with its durable log, its volatile Raft state and its applied state. */
 final class Replica {
 
     /** One entry: an encoded batch, empty where a term begins. */
@@ -44,11 +44,11 @@ final class Replica {
         }
     }
 
-    /** Who is told what becomes of an entry that this replica took in. */
+    /** Receives the result of a submitted entry. */
     interface Submission {
         void applied(long term, List<ApplyResult> facts);
 
-        /** The entry is gone from this replica's log, or the replica stopped leading: nobody knows more here. */
+        /** Called when this replica can no longer determine whether the entry will commit. */
         void lost();
     }
 
@@ -133,7 +133,7 @@ final class Replica {
         return lastTerm > own || (lastTerm == own && lastIndex >= lastIndex());
     }
 
-    /** Appends to the own log, as a leader. */
+    /** Appends an entry as the leader, and returns its index. */
     int append(Entry entry, @Nullable Submission submission) {
         entries.add(entry);
         if (submission != null) {
@@ -142,7 +142,7 @@ final class Replica {
         return lastIndex();
     }
 
-    /** Takes a leader's entries behind {@code previous}; what contradicts them goes. */
+    /** Appends a leader's entries after index {@code previous}, and removes conflicting entries. */
     void take(int previous, List<Entry> news) {
         int index = previous;
         for (Entry entry : news) {
@@ -198,7 +198,7 @@ final class Replica {
         ready = false;
     }
 
-    /** Drops the log up to what is applied, behind a snapshot of it. */
+    /** Replaces the applied entries with a snapshot. */
     void compact() {
         if (appliedIndex > snapshot.index()) {
             Snapshot taken = new Snapshot(appliedIndex, termAt(appliedIndex), write(state));
@@ -208,7 +208,7 @@ final class Replica {
         }
     }
 
-    /** Replaces everything below the snapshot of a leader by it. */
+    /** Installs a leader's snapshot in place of the entries that it covers. */
     void install(Snapshot taken) {
         boolean fits = taken.index() <= lastIndex()
                 && taken.index() >= snapshot.index()
@@ -226,12 +226,12 @@ final class Replica {
         pending.headMap(taken.index(), true).clear();
     }
 
-    /** What is written and not flushed. */
+    /** Returns the entries that have not been flushed. */
     List<Entry> unflushed() {
         return entriesFrom(Math.max(flushed, snapshot.index()) + 1, entries.size());
     }
 
-    /** Loses what was not flushed, or some of it survives by chance. */
+    /** Discards the volatile state, and all but {@code kept} of the unflushed entries. */
     void crash(int kept) {
         up = false;
         stopLeading();

@@ -2,23 +2,23 @@ package io.assent.protocol.simulation;
 
 import java.util.function.Consumer;
 
-/** A call that runs at a participant, and how far it is. */
+/** The progress of a business call at a participant. */
 final class RunningCall {
 
     final Call call;
-    final Consumer<Call.Answer> answer;
+    final Consumer<Call.Response> response;
     int unitsLeft;
     boolean begun;
     boolean cancelled;
     boolean failed;
-    /** Whether a coordinator is asked to take the branch in. */
+    /** Whether the enlistment of the branch has started. */
     boolean enlists;
-    /** Whether it needs no more of that. */
+    /** Whether the enlistment has ended, successfully or not. */
     boolean enlisted;
 
-    RunningCall(Call call, Consumer<Call.Answer> answer) {
+    RunningCall(Call call, Consumer<Call.Response> response) {
         this.call = call;
-        this.answer = answer;
+        this.response = response;
         unitsLeft = call.units();
     }
 }

@@ -6,21 +6,21 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs seeds, side by side; each run has one thread and shares nothing with the others. */
+/** Runs simulations in parallel. Each run uses one thread and shares no state with the others. */
 final class Runs {
 
-    /** How many events a run may have before it is healed. */
+    /** The maximum number of events before the faults stop. */
     static final int EVENTS = Integer.getInteger("assent.sim.events", 3_000);
 
     private Runs() {}
 
-    /** What came of a seed: its result, or what failed. */
+    /** The result or failure of one seed. */
     record Outcome(
             long seed,
             Simulation.@Nullable Result result,
             @Nullable RuntimeException failure) {
 
-        /** The invariant that did not hold, or what else went wrong; empty when nothing did. */
+        /** Returns the violated invariant or the exception's class name, or an empty string if the run passed. */
         String caughtBy() {
             if (failure == null) {
                 return "";
@@ -43,42 +43,42 @@ final class Runs {
         }
     }
 
-    /** The simulation of a seed, ready to run. */
-    static Simulation of(long seed, Seams seams, boolean traced) {
-        return of(seed, Faults.of(seed, Swarm.Mix.of(seed)), seams, traced);
+    /** Creates the simulation for a seed. */
+    static Simulation of(long seed, Hooks hooks, boolean traced) {
+        return of(seed, Faults.of(seed, RunConfig.Mix.of(seed)), hooks, traced);
     }
 
-    static Simulation of(long seed, Faults faults, Seams seams, boolean traced) {
+    static Simulation of(long seed, Faults faults, Hooks hooks, boolean traced) {
         Scheduler scheduler = new Scheduler(seed);
-        return new Simulation(scheduler, Swarm.of(scheduler, Swarm.Mix.of(seed), faults), seams, traced);
+        return new Simulation(scheduler, RunConfig.of(scheduler, RunConfig.Mix.of(seed), faults), hooks, traced);
     }
 
-    static Outcome run(long seed, Seams seams) {
-        return run(seed, of(seed, seams, false));
+    static Outcome run(long seed, Hooks hooks) {
+        return run(seed, of(seed, hooks, false));
     }
 
     static Outcome run(long seed, Simulation simulation) {
         try {
             return new Outcome(seed, simulation.run(EVENTS), null);
         } catch (RuntimeException e) {
-            // A mutant may also drive production code into a state that it refuses.
+            // A mutant can also make production code throw an exception.
             return new Outcome(seed, null, e);
         }
     }
 
-    /** Runs seeds as they are without {@link Faults}. */
-    static List<Outcome> plain(long first, long count, Supplier<Seams> seams) {
+    /** Runs seeds without {@link Faults}. */
+    static List<Outcome> plain(long first, long count, Supplier<Hooks> hooks) {
         return LongStream.range(first, first + count)
                 .parallel()
-                .mapToObj(seed -> run(seed, of(seed, Faults.NONE, seams.get(), false)))
+                .mapToObj(seed -> run(seed, of(seed, Faults.NONE, hooks.get(), false)))
                 .toList();
     }
 
-    /** Runs {@code count} seeds from {@code first} on; the answers are in the order of the seeds. */
-    static List<Outcome> all(long first, long count, Supplier<Seams> seams) {
+    /** Runs {@code count} seeds starting at {@code first}, and returns the outcomes in that order. */
+    static List<Outcome> all(long first, long count, Supplier<Hooks> hooks) {
         return LongStream.range(first, first + count)
                 .parallel()
-                .mapToObj(seed -> run(seed, seams.get()))
+                .mapToObj(seed -> run(seed, hooks.get()))
                 .toList();
     }
 }

@@ -3,7 +3,7 @@ package io.assent.protocol.simulation;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
-/** Virtual time and chance: what happens next, in an order that the seed alone decides. Times are milliseconds. */
+/** Provides virtual time and randomness, so that the seed alone determines a run. Times are in milliseconds. */
 final class Scheduler {
 
     private final PriorityQueue<Task> queue = new PriorityQueue<>();
@@ -29,12 +29,12 @@ final class Scheduler {
         return now;
     }
 
-    /** How many events have happened. */
+    /** Returns the number of executed events. */
     long executed() {
         return executed;
     }
 
-    /** A number that two runs have in common only if the same things happened in the same order. */
+    /** Returns a hash of all events so far and their order. */
     long fingerprint() {
         return fingerprint;
     }
@@ -47,7 +47,7 @@ final class Scheduler {
         queue.add(new Task(now + Math.max(0, delay), order++, label, action));
     }
 
-    /** Lets the next event happen; false when there is none. */
+    /** Executes the next event. Returns false if there is none. */
     boolean step() {
         Task task = queue.poll();
         if (task == null) {
@@ -64,12 +64,12 @@ final class Scheduler {
         return probability > 0 && random.nextDouble() < probability;
     }
 
-    /** 0 to {@code bound} - 1. */
+    /** Returns a random number from 0 to {@code bound - 1}. */
     int below(int bound) {
         return random.nextInt(bound);
     }
 
-    /** {@code low} to {@code high}, both included. */
+    /** Returns a random number from {@code low} to {@code high}, inclusive. */
     long between(long low, long high) {
         return low >= high ? low : low + random.nextLong(high - low + 1);
     }

@@ -15,8 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: a group of coordinators, participants with their databases, initiators, and a nemesis. First anything may
- * fail and only safety is asked for; then everything is healed and must come to its end.
+ * One seeded run of coordinators, participants, databases and initiators. The first phase injects faults and checks the
+ * safety invariants. The system is then healed, which ends all faults, and every transaction must finish.
  */
 final class Simulation {
 
@@ -24,14 +24,14 @@ final class Simulation {
     private static final long FIRST_CALLS = 400;
 
     private final Scheduler scheduler;
-    private final Swarm swarm;
-    private final Seams seams;
+    private final RunConfig config;
+    private final Hooks hooks;
     private final Trace trace;
-    private final Checker checker = new Checker();
+    private final InvariantChecker checker = new InvariantChecker();
     private final Network network;
     private final RaftGroup raft;
     private final Gateways gateways;
-    private final Nemesis nemesis;
+    private final FaultInjector injector;
     private final List<Clock> clocks = new ArrayList<>();
     private final List<CoordinatorNode> nodes = new ArrayList<>();
     private final List<AcceptorProcess> acceptors = new ArrayList<>();
@@ -44,18 +44,18 @@ final class Simulation {
     private int effects;
     private boolean healed;
 
-    /** What a run came to. */
+    /** The statistics of a successful run. */
     record Result(long events, long fingerprint, long virtualMillis, Map<String, Integer> moments) {}
 
-    Simulation(Scheduler scheduler, Swarm swarm, Seams seams, boolean traced) {
+    Simulation(Scheduler scheduler, RunConfig config, Hooks hooks, boolean traced) {
         this.scheduler = scheduler;
-        this.swarm = swarm;
-        this.seams = seams;
+        this.config = config;
+        this.hooks = hooks;
         trace = new Trace(scheduler, traced);
-        int processes = swarm.participants() * swarm.instances();
-        network = new Network(scheduler, swarm.wire(), swarm.nodes() + processes + 2);
-        raft = new RaftGroup(scheduler, network, swarm.nodes(), new Wiring());
-        nemesis = new Nemesis(this);
+        int processes = config.participants() * config.instances();
+        network = new Network(scheduler, config.wire(), config.nodes() + processes + 2);
+        raft = new RaftGroup(scheduler, network, config.nodes(), new Wiring());
+        injector = new FaultInjector(this);
         gateways = new Gateways(this);
         for (Replica replica : raft.replicas()) {
             Clock clock = addClock(scheduler.between(0, 400));
@@ -65,18 +65,18 @@ final class Simulation {
         acceptorList = new AcceptorList(acceptors.stream()
                 .map(acceptor -> new AcceptorList.Entry(acceptor.id(), ""))
                 .toList());
-        int place = swarm.nodes();
-        for (int p = 0; p < swarm.participants(); p++) {
+        int place = config.nodes();
+        for (int p = 0; p < config.participants(); p++) {
             String name = "bank-" + (char) ('a' + p);
-            Database database = new Database(name, checker, seams, scheduler);
+            Database database = new Database(name, checker, hooks, scheduler);
             databases.add(database);
-            Resource resource = new Resource(
+            DatabaseDriver resource = new DatabaseDriver(
                     this,
                     database,
-                    swarm.trouble().serverDatabase(),
-                    swarm.trouble().boundConnections());
+                    config.trouble().serverDatabase(),
+                    config.trouble().boundConnections());
             List<ParticipantProcess> instances = new ArrayList<>();
-            for (int i = 0; i < swarm.instances(); i++) {
+            for (int i = 0; i < config.instances(); i++) {
                 addClock(0);
                 instances.add(new ParticipantProcess(this, name, i, place++, resource));
             }
@@ -86,7 +86,7 @@ final class Simulation {
 
     private Clock addClock(long offset) {
         Clock clock = new Clock(scheduler, offset);
-        if (swarm.faults().drifting()) {
+        if (config.faults().drifting()) {
             clock.drift(scheduler.between(50, 200) / 100.0);
         }
         clocks.add(clock);
@@ -124,12 +124,12 @@ final class Simulation {
 
     Result run(int budget) {
         start();
-        for (int i = 0; i < swarm.transactions(); i++) {
+        for (int i = 0; i < config.transactions(); i++) {
             Initiator initiator = addInitiator();
             initiator.plan();
-            scheduler.after(FIRST_CALLS + scheduler.between(0, swarm.transactions() * 120L), "start", initiator::start);
+            scheduler.after(FIRST_CALLS + scheduler.between(0, config.transactions() * 120L), "start", initiator::start);
         }
-        nemesis.start();
+        injector.start();
         readOften();
         while (scheduler.executed() < budget && scheduler.step()) {
             if (scheduler.executed() % 64 == 0 && initiators.stream().allMatch(Initiator::isOver)) {
@@ -158,7 +158,7 @@ final class Simulation {
         return initiator;
     }
 
-    /** Somebody always asks some node what came of some transaction. */
+    /** Periodically reads the outcome of a random transaction from a random node. */
     private void readOften() {
         scheduler.after(scheduler.between(20, 150), "read", this::readOften);
         read(anyNode());
@@ -173,8 +173,8 @@ final class Simulation {
         }
     }
 
-    /** Somebody asks a node that has just been deposed. */
-    void askSoon(CoordinatorNode node) {
+    /** Schedules outcome reads on a node whose leader has just been deposed. */
+    void scheduleReads(CoordinatorNode node) {
         for (int i = 0; i < 6 && !healed; i++) {
             scheduler.after(scheduler.between(0, 60), "read", () -> read(node));
         }
@@ -183,14 +183,14 @@ final class Simulation {
     void heal() {
         healed = true;
         trace.moment("healed");
-        nemesis.heal();
+        injector.heal();
         network.heal();
         clocks.forEach(Clock::heal);
         nodes.forEach(this::restart);
         processes().forEach(this::restart);
     }
 
-    /** Goes on until nothing is left to do. */
+    /** Runs until the system has converged, and adds the final balances to the trace. */
     void finish() {
         converge();
         for (Database database : databases) {
@@ -216,7 +216,7 @@ final class Simulation {
         throw new Violation("I5", "not settled " + LONGEST_HEALING + " ms after healing: " + unsettled());
     }
 
-    /** What keeps the system from rest, or null. */
+    /** Returns the reason why the system has not converged, or null if it has. */
     private @Nullable String unsettled() {
         for (Initiator initiator : initiators) {
             if (!initiator.isOver()) {
@@ -243,7 +243,7 @@ final class Simulation {
             }
         }
         for (TransactionId id : checker.born()) {
-            if (swarm.faults().upgrades()
+            if (config.faults().upgrades()
                     && id.protocol().asksAcceptors()
                     && !first.state().floor().covers(id)) {
                 return "the floor has not passed " + id;
@@ -252,7 +252,7 @@ final class Simulation {
         return checker.unfinished();
     }
 
-    /** I10 and I15: replicas are equal, and no money came or went but by answered calls of committed branches. */
+    /** I10 and I15: the replicas are equal, and only successful calls of committed branches changed the balances. */
     private void finalChecks() {
         byte[] expected = Replica.write(present().get(0).state());
         for (CoordinatorNode node : present()) {
@@ -273,13 +273,13 @@ final class Simulation {
         }
     }
 
-    /** All but one whose acceptor lost its directory: it must not come back as the one it was (Q1). */
+    /** Returns all nodes except one whose acceptor was wiped, which must not rejoin with its old identity (Q1). */
     private List<CoordinatorNode> present() {
         return nodes.stream().filter(node -> !isRefused(node)).toList();
     }
 
     private boolean isRefused(CoordinatorNode node) {
-        return acceptors.get(node.id()).isWiped() && !seams.comesBackWiped();
+        return acceptors.get(node.id()).isWiped() && !hooks.comesBackWiped();
     }
 
     void restart(CoordinatorNode node) {
@@ -310,25 +310,25 @@ final class Simulation {
         }
     }
 
-    // What everybody uses.
+    // Shared components.
 
     Scheduler scheduler() {
         return scheduler;
     }
 
-    Swarm swarm() {
-        return swarm;
+    RunConfig config() {
+        return config;
     }
 
-    Seams seams() {
-        return seams;
+    Hooks hooks() {
+        return hooks;
     }
 
     Trace trace() {
         return trace;
     }
 
-    Checker checker() {
+    InvariantChecker checker() {
         return checker;
     }
 
@@ -344,8 +344,8 @@ final class Simulation {
         return raft;
     }
 
-    Nemesis nemesis() {
-        return nemesis;
+    FaultInjector injector() {
+        return injector;
     }
 
     boolean isHealed() {
@@ -353,21 +353,21 @@ final class Simulation {
     }
 
     double unknownAppend() {
-        return healed ? 0 : swarm.trouble().unknownAppend();
+        return healed ? 0 : config.trouble().unknownAppend();
     }
 
     double databaseError() {
-        return healed ? 0 : swarm.trouble().databaseError();
+        return healed ? 0 : config.trouble().databaseError();
     }
 
     double crashAtPrepared() {
-        return healed ? 0 : swarm.trouble().participantCrash() * 0.06;
+        return healed ? 0 : config.trouble().participantCrash() * 0.06;
     }
 
     long lingering() {
         return healed
-                ? Math.min(100, swarm.trouble().lingering())
-                : swarm.trouble().lingering();
+                ? Math.min(100, config.trouble().lingering())
+                : config.trouble().lingering();
     }
 
     Clock clock(int place) {
@@ -375,7 +375,7 @@ final class Simulation {
     }
 
     int places() {
-        return swarm.nodes() + swarm.participants() * swarm.instances() + 2;
+        return config.nodes() + config.participants() * config.instances() + 2;
     }
 
     List<CoordinatorNode> nodes() {
@@ -390,7 +390,7 @@ final class Simulation {
         return nodes.get(scheduler.below(nodes.size()));
     }
 
-    /** Whether a node can talk to less than a majority. */
+    /** Returns whether a node can reach fewer nodes than a majority. */
     boolean isInMinority(CoordinatorNode node) {
         int reached = 0;
         for (CoordinatorNode other : nodes) {
@@ -400,7 +400,7 @@ final class Simulation {
         return reached <= nodes.size() / 2;
     }
 
-    /** Often the leader, sometimes a node that is not. */
+    /** Usually returns the leader, and otherwise a random node. */
     CoordinatorNode leaderOrAny() {
         if (scheduler.chance(0.8)) {
             for (CoordinatorNode node : nodes) {
@@ -417,7 +417,7 @@ final class Simulation {
         return instances.get(scheduler.chance(0.85) ? 0 : scheduler.below(instances.size()));
     }
 
-    /** The process to which a message goes: the member's own, or, by chance or after failures, another of its database. */
+    /** Picks a message's recipient: usually the member's instance, but sometimes another with the same database. */
     ParticipantProcess processAt(Member member, Message message, int attempt) {
         List<ParticipantProcess> instances =
                 participants.get(member.participant().charAt(5) - 'a');
@@ -426,7 +426,7 @@ final class Simulation {
                 .findFirst()
                 .orElseThrow();
         boolean secondPhase = !(message instanceof Message.Prepare) && !(message instanceof Message.CommitOnePhase);
-        // What another instance prepared on an engine that binds it to its connection, only that instance can end.
+        // If the database binds a prepared branch to its connection, only the preparing instance can finish it.
         boolean onePhase = message instanceof Message.CommitOnePhase;
         double elsewhere = secondPhase ? attempt > 2 ? 0.5 : 0.1 : onePhase && attempt > 5 ? 0.3 : 0.03;
         if (instances.size() > 1 && scheduler.chance(elsewhere)) {
@@ -436,8 +436,8 @@ final class Simulation {
     }
 
     /**
-     * What an operator does, after everything was healed, with a branch whose outcome was forgotten: it was in nobody's
-     * way of finishing, so its transaction did not commit it.
+     * Returns whether an operator rolls back an in-doubt branch of an expired transaction, which happens after healing.
+     * That is safe, because a transaction cannot expire before all its committed branches have acknowledged.
      */
     boolean operatorRollsBack(TransactionId id, String participant) {
         if (!healed) {
@@ -459,21 +459,21 @@ final class Simulation {
         deltaOf.put(effect.id(), effect.delta());
     }
 
-    // Words for traces.
+    // Trace formatting.
 
     String name(TransactionId id) {
         return trace.name(id);
     }
 
     String describe(Message message) {
-        return Words.of(this, message);
+        return TraceFormatter.of(this, message);
     }
 
     String describe(Reply reply) {
-        return Words.of(this, reply);
+        return TraceFormatter.of(this, reply);
     }
 
     String describe(LogRecord record) {
-        return Words.of(this, record);
+        return TraceFormatter.of(this, record);
     }
 }

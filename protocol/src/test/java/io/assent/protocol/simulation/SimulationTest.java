@@ -21,13 +21,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The invariants under faults, in many seeded runs.
+ * Tests that the invariants of the commit protocols hold in many seeded simulations with random faults.
  *
- * <p>{@code -Dassent.sim.seed=17} runs one seed alone and writes all that happened in it to a file, with
- * {@code -Dassent.sim.mutant=M5} of the system without that rule, with {@code -Dassent.sim.plain=true} without
- * {@link Faults}. A long run:
- * {@code -Dassent.sim.seconds=600 -Dassent.sim.first=1000000}, or {@code -Dassent.sim.seeds=100000}.
- * {@code assent.sim.events} is how many events a run may have before it is healed.
+ * <p>{@code -Dassent.sim.seed=17} runs one seed and writes its trace to a file. Add {@code -Dassent.sim.mutant=M5} to
+ * remove a rule, or {@code -Dassent.sim.plain=true} to disable {@link Faults}. For a long run, use
+ * {@code -Dassent.sim.seconds=600 -Dassent.sim.first=1000000} or {@code -Dassent.sim.seeds=100000}.
+ * {@code assent.sim.events} limits the number of events before the faults stop.
  */
 @Tag("G2")
 @Tag("G4")
@@ -43,13 +42,13 @@ class SimulationTest {
     private static final long FIRST = Long.getLong("assent.sim.first", 1);
     private static final long SEEDS = Long.getLong("assent.sim.seeds", 1_000);
     private static final long SECONDS = Long.getLong("assent.sim.seconds", 0);
-    private static final int AT_ONCE = 500;
+    private static final int BATCH_SIZE = 500;
     private static final int MANY = 10_000;
-    private static final int ELSEWHERE = 100;
+    private static final int FORKED_SEEDS = 100;
     private static final Path TRACES = Path.of("target", "simulation");
 
-    /** What many runs must come across, each at least ten times, or they show little. */
-    private static final List<String> SOMETIMES = List.of(
+    /** The rare events that a large set of runs must each reach at least ten times. */
+    private static final List<String> RARE_EVENTS = List.of(
             "ABORTED answered by U6",
             "ABORTED answered on the minority side",
             "COMMITTED answered below the floor",
@@ -126,7 +125,7 @@ class SimulationTest {
     @Test
     @Sampled
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void invariantsHoldAndEveryRunComesToItsEnd() {
+    void invariantsHoldUnderRandomFaultsAndEveryRunConverges() {
         simulate(SEEDS, SECONDS);
     }
 
@@ -139,29 +138,29 @@ class SimulationTest {
 
     /** Runs the given number of seeds or, if {@code seconds} is positive, as many as fit into that time. */
     private static void simulate(long seeds, long seconds) {
-        Survey survey = new Survey();
+        RunStatistics statistics = new RunStatistics();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         do {
-            long count = seconds > 0 ? AT_ONCE : Math.min(AT_ONCE, seeds - survey.seeds());
-            survey.add(Runs.all(FIRST + survey.seeds(), count, Seams::new));
-        } while (seconds > 0 ? System.nanoTime() < end : survey.seeds() < seeds);
-        System.out.println("Simulated from seed " + FIRST + ": " + survey);
-        assertThat(survey.failures().stream().map(SimulationTest::describe).toList())
+            long count = seconds > 0 ? BATCH_SIZE : Math.min(BATCH_SIZE, seeds - statistics.seeds());
+            statistics.add(Runs.all(FIRST + statistics.seeds(), count, Hooks::new));
+        } while (seconds > 0 ? System.nanoTime() < end : statistics.seeds() < seeds);
+        System.out.println("Simulated from seed " + FIRST + ": " + statistics);
+        assertThat(statistics.failures().stream().map(SimulationTest::describe).toList())
                 .isEmpty();
-        if (survey.seeds() >= MANY) {
-            assertThat(SOMETIMES)
+        if (statistics.seeds() >= MANY) {
+            assertThat(RARE_EVENTS)
                     .allSatisfy(moment ->
-                            assertThat(survey.times(moment)).as(moment).isGreaterThanOrEqualTo(10));
+                            assertThat(statistics.times(moment)).as(moment).isGreaterThanOrEqualTo(10));
         }
     }
 
-    /** Leaders do so; the other runs do not, so that their seeds stay what they are. */
+    /** Real leaders delay these records. The other tests do not, so that their seeds keep producing the same runs. */
     @Test
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void invariantsHoldWhenRecordsForWhichNobodyWaitsAreWrittenWithOthers() {
-        List<Runs.Outcome> outcomes = Runs.all(FIRST, 2_000, () -> new Seams() {
+    void invariantsHoldWhenNonUrgentLogRecordsAreDelayedForBatching() {
+        List<Runs.Outcome> outcomes = Runs.all(FIRST, 2_000, () -> new Hooks() {
             @Override
-            boolean letsRecordsWait() {
+            boolean delaysNonUrgentRecords() {
                 return true;
             }
         });
@@ -171,14 +170,14 @@ class SimulationTest {
 
     private static String describe(Runs.Outcome outcome) {
         return "seed " + outcome.seed() + ": " + outcome.failure()
-                + "; again: mvn -q -pl protocol test -Dtest=SimulationTest -Dassent.sim.seed=" + outcome.seed()
+                + "; to reproduce: mvn -q -pl protocol test -Dtest=SimulationTest -Dassent.sim.seed=" + outcome.seed()
                 + " -Dassent.sim.events=" + Runs.EVENTS;
     }
 
     /**
-     * Seeds in which an error was found that is mended. What happens in a seed changes with the simulator's mix; the
-     * errors themselves are told by {@code KeyedBeginTest}, {@code EndedElsewhereTest}, the mutants M32, M69 and M70, and, in
-     * the coordinator, {@code LeaderPaxosCommitTest}.
+     * A seed's run changes with the simulator, so these bugs also have their own tests:
+     * {@code IdempotencyKeyStateTest}, {@code EndedElsewhereTest}, the mutants M32, M69 and M70, and the coordinator's
+     * {@code LeaderPaxosCommitTest}.
      */
     @ParameterizedTest
     @ValueSource(
@@ -191,11 +190,11 @@ class SimulationTest {
                 5_483_074, 5_486_254, 5_488_637, 6_712_333
             })
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void whatOnceFailedHolds(long seed) {
-        assertThat(Runs.run(seed, new Seams()).failure()).isNull();
-        // These failed before clocks jumped, writes tore and directories got lost: the run without any of it.
-        Simulation asItWas = Runs.of(seed, Faults.NONE, new Seams(), false);
-        assertThat(Runs.run(seed, asItWas).failure()).isNull();
+    void invariantsHoldForSeedsThatOnceRevealedABug(long seed) {
+        assertThat(Runs.run(seed, new Hooks()).failure()).isNull();
+        // These seeds failed before the simulator had clock and disk faults, so also run them without those.
+        Simulation withoutFaults = Runs.of(seed, Faults.NONE, new Hooks(), false);
+        assertThat(Runs.run(seed, withoutFaults).failure()).isNull();
     }
 
     @Test
@@ -203,74 +202,74 @@ class SimulationTest {
     void invariantsHoldInOneSeed() throws IOException {
         long seed = Long.getLong(ONE_SEED, FIRST);
         String mutant = System.getProperty("assent.sim.mutant", "");
-        Seams seams = mutant.isEmpty() ? new Seams() : Mutant.valueOf(mutant).seams();
+        Hooks hooks = mutant.isEmpty() ? new Hooks() : Mutant.valueOf(mutant).hooks();
         Simulation simulation = Boolean.getBoolean("assent.sim.plain")
-                ? Runs.of(seed, Faults.NONE, seams, true)
-                : Runs.of(seed, seams, true);
+                ? Runs.of(seed, Faults.NONE, hooks, true)
+                : Runs.of(seed, hooks, true);
         Runs.Outcome outcome = Runs.run(seed, simulation);
         Files.createDirectories(TRACES);
         Path file = TRACES.resolve("seed-" + seed + mutant + ".txt");
         Files.write(file, simulation.trace().lines());
-        System.out.println("Simulated seed " + seed + ": " + simulation.swarm());
-        System.out.println("All that happened in it: " + file.toAbsolutePath());
+        System.out.println("Simulated seed " + seed + ": " + simulation.config());
+        System.out.println("Trace: " + file.toAbsolutePath());
         assertThat(outcome.failure()).isNull();
     }
 
     @Test
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void sameSeedIsTheSameRun() {
+    void sameSeedProducesTheSameRun() {
         List<Long> once = fingerprints();
         assertThat(fingerprints()).isEqualTo(once).doesNotHaveDuplicates();
     }
 
     private static List<Long> fingerprints() {
-        return Runs.all(FIRST, 100, Seams::new).stream()
+        return Runs.all(FIRST, 100, Hooks::new).stream()
                 .map(Runs.Outcome::fingerprint)
                 .toList();
     }
 
-    /** Hash seeds and identities differ there: what depends on them is another run. */
+    /** Detects a dependency on hash seeds or identity hash codes, which differ between JVMs. */
     @Test
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void sameSeedIsTheSameRunInAnotherProcess() throws IOException, InterruptedException {
+    void sameSeedProducesTheSameRunInAnotherJvm() throws IOException, InterruptedException {
         List<String> command = List.of(
                 ProcessHandle.current().info().command().orElseThrow(),
                 "-Xmx96m",
                 "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
-                PrintedFingerprints.class.getName(),
+                FingerprintPrinter.class.getName(),
                 Long.toString(FIRST),
-                Integer.toString(ELSEWHERE));
+                Integer.toString(FORKED_SEEDS));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(printed).isZero();
-        assertThat(printed.lines().toList()).isEqualTo(PrintedFingerprints.of(FIRST, ELSEWHERE));
+        assertThat(printed.lines().toList()).isEqualTo(FingerprintPrinter.of(FIRST, FORKED_SEEDS));
     }
 
-    /** I4: guards against a protocol that is safe because it aborts. Who did its calls and asks for commit gets it. */
+    /** I4: guards against a protocol that is safe only because it always aborts. */
     @ParameterizedTest
     @EnumSource
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void withoutFaultsWhoAsksForCommitGetsIt_I4(IntentLog intent) {
-        commitsAreGiven(intent, Swarm.Mix.TWO_PHASE);
-        commitsAreGiven(intent, new Swarm.Mix(1, 0, true, 0));
-        commitsAreGiven(intent, new Swarm.Mix(0, 1, false, 0));
+    void everyCommitRequestSucceedsWithoutFaults_I4(IntentLog intent) {
+        assertAllCommitRequestsSucceed(intent, RunConfig.Mix.TWO_PHASE);
+        assertAllCommitRequestsSucceed(intent, new RunConfig.Mix(1, 0, true, 0));
+        assertAllCommitRequestsSucceed(intent, new RunConfig.Mix(0, 1, false, 0));
     }
 
-    private static void commitsAreGiven(IntentLog intent, Swarm.Mix mix) {
+    private static void assertAllCommitRequestsSucceed(IntentLog intent, RunConfig.Mix mix) {
         for (long seed = 1; seed <= 20; seed++) {
             Scheduler scheduler = new Scheduler(seed);
-            Simulation simulation = new Simulation(scheduler, Swarm.calm(intent, mix), new Seams(), false);
+            Simulation simulation = new Simulation(scheduler, RunConfig.faultFree(intent, mix), new Hooks(), false);
             Map<String, Integer> moments = simulation.run(100_000).moments();
             int asked = moments.getOrDefault("about to commit", 0);
             assertThat(moments.getOrDefault("initiator told COMMITTED", 0))
                     .as("seed %s", seed)
                     .isEqualTo(asked);
-            // The others met a row that another transaction had locked.
+            // The remaining transactions failed on a row lock before requesting commit.
             assertThat(asked)
                     .as("seed %s", seed)
-                    .isGreaterThan(simulation.swarm().transactions() / 2);
+                    .isGreaterThan(simulation.config().transactions() / 2);
         }
     }
 }

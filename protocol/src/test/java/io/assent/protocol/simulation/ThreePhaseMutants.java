@@ -17,7 +17,7 @@ import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.ParticipantBranch;
 import java.util.List;
 
-/** Decorators that drop a rule of three-phase commit, or of what peers tell each other. */
+/** Mutants that each remove a rule of three-phase commit or of inquiries between peers. */
 final class ThreePhaseMutants {
 
     private ThreePhaseMutants() {}
@@ -30,8 +30,8 @@ final class ThreePhaseMutants {
         return branch.transaction().protocol() == Protocol.THREE_PHASE;
     }
 
-    /** The classical protocol: who is uncertain and hears from no coordinator aborts. */
-    static final class UncertainAborts extends Seams {
+    /** Aborts an in-doubt branch if no coordinator is reachable, as in the classical protocol. */
+    static final class UncertainAborts extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean alone = event instanceof BranchEvent.OutcomeNotLearned left && !left.coordinatorReachable();
@@ -43,7 +43,7 @@ final class ThreePhaseMutants {
         }
     }
 
-    static final class UncertainPeersAbort extends Seams {
+    static final class UncertainPeersAbort extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean uncertain = event instanceof BranchEvent.PeerReplied peer
@@ -54,14 +54,14 @@ final class ThreePhaseMutants {
         }
     }
 
-    static final class KnownIsNotWritten extends Seams {
+    static final class KnownIsNotWritten extends Hooks {
         @Override
-        boolean writesKnown() {
+        boolean persistsDecision() {
             return false;
         }
     }
 
-    static final class LookUpShows extends Seams {
+    static final class LookupCommits extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean told =
@@ -76,7 +76,7 @@ final class ThreePhaseMutants {
         }
     }
 
-    static final class PeerAbortsUnwritten extends Seams {
+    static final class PeerAbortsUnwritten extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             boolean notVoted = branch.condition() instanceof BranchCondition.Working && branch.operation() == null;
@@ -92,8 +92,8 @@ final class ThreePhaseMutants {
         }
     }
 
-    /** Peers are asked in two-phase commit as well, where having left with READ_ONLY looks like not having voted. */
-    static final class PeersInTwoPhase extends Seams {
+    /** Queries peers in two-phase commit too, where a READ_ONLY voter looks like a branch that has not voted. */
+    static final class PeersInTwoPhase extends Hooks {
         @Override
         BranchStep participate(ParticipantBranch branch, BranchEvent event) {
             if (runsThreePhase(branch)) {
@@ -121,7 +121,7 @@ final class ThreePhaseMutants {
         }
     }
 
-    static final class NobodyIsWaitedFor extends Seams {
+    static final class SkipsPreCommitWait extends Hooks {
         @Override
         io.assent.protocol.coordinator.Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             io.assent.protocol.coordinator.Step step = super.lead(role, event, now);

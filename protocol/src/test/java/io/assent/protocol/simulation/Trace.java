@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** What happened, for people: kept only when somebody wants to read it. Also counts, and reacts to, named moments. */
+/**
+ * Collects a readable log of a run, if enabled. It also counts named trace points, called moments, and runs the
+ * callbacks that scenarios register for them.
+ */
 final class Trace {
 
     private final Scheduler scheduler;
@@ -32,12 +35,12 @@ final class Trace {
         return lines;
     }
 
-    /** T1, T2, ... in the order in which they are first named. */
+    /** Returns a short name (T1, T2 and so on), assigned in order of first use. */
     String name(TransactionId id) {
         return names.computeIfAbsent(id, any -> "T" + (names.size() + 1));
     }
 
-    /** Something worth reaching happened. */
+    /** Counts a trace point, and runs its callback if there is one. */
     void moment(String name) {
         moments.merge(name, 1, Integer::sum);
         scheduler.note(name.hashCode());
@@ -51,7 +54,7 @@ final class Trace {
         return moments;
     }
 
-    /** Runs the reaction the next time the moment comes. */
+    /** Registers a callback for the next time that the trace point is reached. */
     void at(String moment, Runnable reaction) {
         reactions.put(moment, reaction);
     }

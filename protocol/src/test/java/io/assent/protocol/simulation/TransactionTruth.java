@@ -11,10 +11,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What really became of one transaction, gathered from the log and the databases, not from what anybody claims. */
+/** The actual state of a transaction in the log and the databases, against which responses are checked. */
 final class TransactionTruth {
 
-    /** What really became of one branch. */
+    /** The actual state of one branch. */
     static final class Branch {
         boolean prepared;
         boolean committed;
@@ -32,14 +32,14 @@ final class TransactionTruth {
     boolean committed;
     boolean aborted;
     boolean acknowledged;
-    /** Whether anybody was asked for a vote. */
+    /** Whether a PREPARE has been sent. */
     boolean asked;
     /** Whether the floor passed it while the log had no outcome for it. */
     boolean ruledOut;
-    /** What acceptors hold on their disks; null before they hold anything. */
+    /** The acceptances that the acceptors have persisted, or null if there are none. */
     @Nullable
     Tally tally;
-    /** Whether somebody stopped waiting for members to pre-commit, or finished because no coordinator answered. */
+    /** Whether a wait for pre-commits timed out, or a branch committed because no coordinator responded. */
     boolean preCommitTimedOut;
 
     @Nullable

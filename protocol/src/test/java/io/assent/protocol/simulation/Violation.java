@@ -1,6 +1,6 @@
 package io.assent.protocol.simulation;
 
-/** An invariant does not hold. */
+/** Thrown when a simulation violates an invariant. */
 final class Violation extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -12,7 +12,7 @@ final class Violation extends RuntimeException {
         this.invariant = invariant;
     }
 
-    /** Its id, as in the list of invariants. */
+    /** Returns the invariant's ID in {@code docs/internals/rules.md}. */
     String invariant() {
         return invariant;
     }

@@ -1,5 +1,5 @@
 /**
- * A deterministic simulator of a whole system in one thread: the production classes of protocol, replicated state and
- * participant, driven by a seed through a network, a log, databases and processes that fail.
+ * A deterministic, single-threaded simulator. It runs the production protocol classes on models of a network, a log,
+ * databases and processes, with faults that a seed determines.
  */
 package io.assent.protocol.simulation;

@@ -17,7 +17,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The formats of cluster version 2. The pinned bytes are in logs and snapshots, so changing them needs a new format. */
+/**
+ * Tests the log and snapshot formats of cluster version 2. Existing logs and snapshots contain the pinned bytes, so
+ * changing them requires a new format.
+ */
 class ClusterCodecTest {
 
     private static final SlotPart PART = new SlotPart(5, new SlotRange(1, 2));

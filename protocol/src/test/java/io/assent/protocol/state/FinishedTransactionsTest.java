@@ -1,10 +1,10 @@
 package io.assent.protocol.state;
 
-import static io.assent.protocol.state.GroupScript.A;
-import static io.assent.protocol.state.GroupScript.B;
-import static io.assent.protocol.state.GroupScript.acknowledged;
-import static io.assent.protocol.state.GroupScript.decide;
-import static io.assent.protocol.state.GroupScript.founded;
+import static io.assent.protocol.state.GroupFixtures.A;
+import static io.assent.protocol.state.GroupFixtures.B;
+import static io.assent.protocol.state.GroupFixtures.acknowledged;
+import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.founded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What stays of a finished transaction. */
+/** Tests the compact in-memory store for the outcomes and members of finished transactions. */
 @Tag("1.4")
 class FinishedTransactionsTest {
 
@@ -32,7 +32,7 @@ class FinishedTransactionsTest {
     private final FinishedTransactions finished = new FinishedTransactions();
 
     @Test
-    void whatIsKeptIsFoundByItsBirth() {
+    void findsAStoredOutcomeByTermAndSequenceNumber() {
         long[] numbers = {0, 1, 1_023, 1_024, 1_025, Integer.MAX_VALUE, Integer.MAX_VALUE + 1L, 0xffff_ffffL};
         for (long term : numbers) {
             for (long sequence : numbers) {
@@ -53,7 +53,7 @@ class FinishedTransactionsTest {
     }
 
     @Test
-    void anOutcomeNeverChanges() {
+    void secondPutDoesNotOverwriteAStoredOutcome() {
         finished.put(new Horizon(1, 1), Outcome.COMMITTED, MEMBERS);
         finished.put(new Horizon(1, 1), Outcome.ABORTED, List.of());
         assertThat(finished.get(Horizon.of(Births.born(1, 1))))
@@ -62,7 +62,7 @@ class FinishedTransactionsTest {
     }
 
     @Test
-    void anythingThatIsKeptAndForgottenIsAsInASortedMap() {
+    void behavesLikeASortedMapUnderRandomInsertsAndExpiry() {
         for (long seed = 0; seed < 50; seed++) {
             Random random = new Random(seed);
             FinishedTransactions tested = new FinishedTransactions();
@@ -95,7 +95,7 @@ class FinishedTransactionsTest {
     }
 
     @Test
-    void listsOfMembersThatAreNotUsedAnyMoreAreDropped() {
+    void dropsMemberListsThatOnlyExpiredTransactionsUsed() {
         for (int i = 0; i < 100; i++) {
             finished.put(new Horizon(1, i), Outcome.COMMITTED, List.of(new MemberVote("p" + i, Vote.YES)));
         }
@@ -105,7 +105,7 @@ class FinishedTransactionsTest {
     }
 
     @Test
-    void numbersOfListsBeginAgainWhenTheyRunOutAndAreNeverShared() {
+    void memberListIdsWrapAroundWithoutCollisions() {
         FinishedTransactions late = new FinishedTransactions(FinishedTransactions.MAX_LISTS - 3);
         for (int i = 0; i < 2_000; i++) {
             late.put(new Horizon(1, i), Outcome.COMMITTED, List.of(new MemberVote("p" + i, Vote.YES)));
@@ -121,7 +121,7 @@ class FinishedTransactionsTest {
     }
 
     @Test
-    void N8_aFinishedTransactionCostsAboutFourBytes() {
+    void N8_finishedTransactionUsesAboutFourBytesOfHeap() {
         int count = 1_000_000;
         GroupState state = founded();
         finishMany(state, 0, 1_000);
@@ -129,13 +129,13 @@ class FinishedTransactionsTest {
         TransactionId last = finishMany(state, 1_000, count);
         long perTransaction = (usedHeap() - before) / (count / 1_000);
         assertThat(state.finishedCount()).isEqualTo(count + 1_000L);
-        GroupScript.assertFinished(
+        GroupFixtures.assertFinished(
                 state, last, Outcome.COMMITTED, new MemberVote("a", Vote.YES), new MemberVote("b", Vote.YES));
         assertThat(perTransaction).as("thousandths of a byte").isBetween(3_000L, 8_000L);
     }
 
     @Test
-    void aSnapshotHoldsOutcomesOfSeveralBlocks() throws IOException {
+    void snapshotPreservesOutcomesThatSpanSeveralBlocks() throws IOException {
         GroupState state = founded();
         finishMany(state, 0, 10_000);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -158,7 +158,7 @@ class FinishedTransactionsTest {
         return id;
     }
 
-    /** What is reachable, in bytes: the least of several measurements, because garbage can only add to it. */
+    /** Returns the used heap in bytes. Takes the lowest of several measurements, because garbage can only add to it. */
     private static long usedHeap() {
         Runtime runtime = Runtime.getRuntime();
         long least = Long.MAX_VALUE;

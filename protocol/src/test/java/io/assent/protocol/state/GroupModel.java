@@ -11,10 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Rules G1 and G5 once more, written from their text and for nothing but to be compared with: one map, no thread, no
- * thought of memory.
- */
+/** A simple, single-threaded reference model of {@link GroupState}, written independently from rules G1 and G5. */
 final class GroupModel {
 
     private final long incarnation;
@@ -27,7 +24,7 @@ final class GroupModel {
         this.incarnation = incarnation;
     }
 
-    /** What the log knows of one transaction. */
+    /** The logged state of one transaction. */
     private static final class Model {
         private String phase = "ENROLLED";
         private long owner;
@@ -52,13 +49,13 @@ final class GroupModel {
         }
     }
 
-    /** Applies a record and tells the fact. */
+    /** Applies a record and returns the result as text. */
     String apply(LogRecord record, long term) {
-        String fact = record instanceof LogRecord.Forgotten forgotten
+        String resultText = record instanceof LogRecord.Forgotten forgotten
                 ? forget(forgotten.horizon())
                 : applyTo((LogRecord.OfTransaction) record, term);
         lastTerm = Math.max(lastTerm, term);
-        return fact;
+        return resultText;
     }
 
     private String forget(Horizon next) {
@@ -81,24 +78,24 @@ final class GroupModel {
         return switch (record) {
             case LogRecord.Enrolled r -> enroll(r, term);
             case LogRecord.Decided r ->
-                mayAct(id, term) ? become(id, "COMMITTED", r.members(), term) : standing(id, term);
+                mayAct(id, term) ? become(id, "COMMITTED", r.members(), term) : status(id, term);
             case LogRecord.OnePhase r ->
-                mayAct(id, term) ? become(id, "ONE_PHASE", List.of(r.member()), term) : standing(id, term);
+                mayAct(id, term) ? become(id, "ONE_PHASE", List.of(r.member()), term) : status(id, term);
             case LogRecord.Aborted r -> {
                 boolean applies = known == null ? term == id.birthTerm() : known.undecided() && term >= known.owner;
-                yield applies ? become(id, "ABORTED", List.of(), term) : standing(id, term);
+                yield applies ? become(id, "ABORTED", List.of(), term) : status(id, term);
             }
             case LogRecord.Adopted r -> {
                 if (known == null || !known.undecided() || term < known.owner) {
-                    yield standing(id, term);
+                    yield status(id, term);
                 }
                 known.owner = term;
                 yield "APPLIED";
             }
-            case LogRecord.Learned r -> standing(id, term); // Two-phase transactions only.
+            case LogRecord.Learned r -> status(id, term); // Two-phase transactions only.
             case LogRecord.OnePhaseResult r -> {
                 if (known == null || !known.phase.equals("ONE_PHASE")) {
-                    yield standing(id, term);
+                    yield status(id, term);
                 }
                 boolean committed = r.outcome() == Outcome.COMMITTED;
                 Member member = known.members.orElseThrow().get(0).withVote(Vote.YES);
@@ -109,7 +106,7 @@ final class GroupModel {
                 if (known != null && known.phase.equals("COMMITTED")) {
                     known.acknowledged.addAll(r.participants());
                 }
-                yield standing(id, term);
+                yield status(id, term);
             }
             case LogRecord.HeuristicReported r -> {
                 if (known == null) {
@@ -117,7 +114,7 @@ final class GroupModel {
                 }
                 Model model = transactions.get(id);
                 if (model.finished()) {
-                    // What was resolved is not kept; a report that comes once more is shown once more.
+                    // Resolutions are not retained, so a repeated report appears as unresolved again.
                     model.resolved.clear();
                 }
                 model.resolved.putIfAbsent(r.participant(), false);
@@ -129,18 +126,18 @@ final class GroupModel {
                     known.resolved.replace(r.participant(), true);
                     yield "APPLIED";
                 }
-                yield standing(id, term);
+                yield status(id, term);
             }
         };
     }
 
-    /** ENROLL, DECIDE and ONE_PHASE: not terminal, not ONE_PHASE already, and of the owner's term. */
+    /** Returns whether ENROLL, DECIDE or ONE_PHASE applies: the transaction is undecided and the term owns it. */
     private boolean mayAct(TransactionId id, long term) {
         Model known = transactions.get(id);
         return known == null ? term == id.birthTerm() : known.undecided() && term == known.owner;
     }
 
-    /** One whose key another has ends at once, and every copy of its record is told whose the key is while it is. */
+    /** Applies ENROLL. If another transaction holds the key, aborts the new transaction and returns the holder. */
     private String enroll(LogRecord.Enrolled record, long term) {
         TransactionId id = record.transaction();
         boolean mayAct = mayAct(id, term);
@@ -150,8 +147,8 @@ final class GroupModel {
             become(id, "ABORTED", List.of(), term);
         }
         if (!mayAct || taken) {
-            String standing = standing(id, term);
-            return taken && standing.equals("ABORTED") ? "KEY_OF " + holder : standing;
+            String status = status(id, term);
+            return taken && status.equals("ABORTED") ? "KEY_OF " + holder : status;
         }
         if (record.key() != null) {
             keys.put(record.key(), id);
@@ -176,7 +173,7 @@ final class GroupModel {
         return phase;
     }
 
-    private String standing(TransactionId id, long term) {
+    private String status(TransactionId id, long term) {
         Model known = transactions.get(id);
         if (known == null) {
             return term > id.birthTerm() ? "DEAD" : "OWNED_BY " + id.birthTerm();
@@ -189,7 +186,7 @@ final class GroupModel {
         return String.valueOf(keys.get(key));
     }
 
-    /** What a reader is told of a transaction. */
+    /** Returns the status of a transaction as text. */
     String read(TransactionId id) {
         Model known = transactions.get(id);
         if (id.incarnation() != incarnation || horizon.covers(id)) {
@@ -207,9 +204,9 @@ final class GroupModel {
                 + " owing " + known.unacknowledgedMembers() + " heuristics " + known.resolved;
     }
 
-    /** The same words for what the real state says. */
-    static String describe(TransactionStatus standing) {
-        return switch (standing) {
+    /** Formats a status of the real state for comparison with the model. */
+    static String describe(TransactionStatus status) {
+        return switch (status) {
             case TransactionStatus.Expired e -> "expired";
             case TransactionStatus.Absent a -> "absent, last term " + a.lastTerm();
             case TransactionStatus.Finished f ->
@@ -236,7 +233,7 @@ final class GroupModel {
         return votes.toString();
     }
 
-    /** The same words for what the real state answers to a record. */
+    /** Formats a result of the real state for comparison with the model. */
     static String describe(ApplyResult result) {
         return switch (result) {
             case ApplyResult.Known known -> known.name();

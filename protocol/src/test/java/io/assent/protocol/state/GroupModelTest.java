@@ -1,21 +1,21 @@
 package io.assent.protocol.state;
 
-import static io.assent.protocol.state.GroupScript.A;
-import static io.assent.protocol.state.GroupScript.B;
-import static io.assent.protocol.state.GroupScript.READER;
-import static io.assent.protocol.state.GroupScript.abort;
-import static io.assent.protocol.state.GroupScript.acknowledged;
-import static io.assent.protocol.state.GroupScript.adopt;
-import static io.assent.protocol.state.GroupScript.decide;
-import static io.assent.protocol.state.GroupScript.enroll;
-import static io.assent.protocol.state.GroupScript.enrollUnder;
-import static io.assent.protocol.state.GroupScript.enrollWithoutMembers;
-import static io.assent.protocol.state.GroupScript.forget;
-import static io.assent.protocol.state.GroupScript.founded;
-import static io.assent.protocol.state.GroupScript.heuristic;
-import static io.assent.protocol.state.GroupScript.onePhase;
-import static io.assent.protocol.state.GroupScript.onePhaseResult;
-import static io.assent.protocol.state.GroupScript.resolved;
+import static io.assent.protocol.state.GroupFixtures.A;
+import static io.assent.protocol.state.GroupFixtures.B;
+import static io.assent.protocol.state.GroupFixtures.READER;
+import static io.assent.protocol.state.GroupFixtures.abort;
+import static io.assent.protocol.state.GroupFixtures.acknowledged;
+import static io.assent.protocol.state.GroupFixtures.adopt;
+import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.enroll;
+import static io.assent.protocol.state.GroupFixtures.enrollWithKey;
+import static io.assent.protocol.state.GroupFixtures.enrollWithoutMembers;
+import static io.assent.protocol.state.GroupFixtures.forget;
+import static io.assent.protocol.state.GroupFixtures.founded;
+import static io.assent.protocol.state.GroupFixtures.heuristic;
+import static io.assent.protocol.state.GroupFixtures.onePhase;
+import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
+import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The replicated state against {@link GroupModel}: every record in every standing in every term, then at random. */
+/**
+ * Tests that the replicated state is deterministic and matches the reference model {@link GroupModel}, both for each
+ * combination of record, state and term and for random logs.
+ */
 @Tag("G1")
 @Tag("G2")
 @Tag("G3")
@@ -48,24 +51,24 @@ class GroupModelTest {
         return new Entry(record, term);
     }
 
-    /** Every standing that a transaction can have, by what leads to it. */
-    private static Map<String, List<Entry>> standings() {
+    /** Returns each possible state of a transaction with the log entries that produce it. */
+    private static Map<String, List<Entry>> startStates() {
         Map<String, List<Entry>> all = new LinkedHashMap<>();
         all.put("absent", List.of());
         all.put("absent, its term is over", List.of(at(BIRTH + 1, abort(Births.born(BIRTH + 1, 0)))));
         all.put("enrolled without members", List.of(at(BIRTH, enrollWithoutMembers(T))));
-        all.put("enrolled under a key", List.of(at(BIRTH, enrollUnder("k", "d", T))));
+        all.put("enrolled under a key", List.of(at(BIRTH, enrollWithKey("k", "d", T))));
         all.put(
-                "refused its key",
-                List.of(at(BIRTH, enrollUnder("k", "d", Births.born(BIRTH, 4))), at(BIRTH, enrollUnder("k", "d", T))));
-        all.put("key taken", List.of(at(BIRTH, enrollUnder("k", "d", Births.born(BIRTH, 4)))));
+                "rejected for a used key",
+                List.of(at(BIRTH, enrollWithKey("k", "d", Births.born(BIRTH, 4))), at(BIRTH, enrollWithKey("k", "d", T))));
+        all.put("key taken", List.of(at(BIRTH, enrollWithKey("k", "d", Births.born(BIRTH, 4)))));
         all.put("enrolled", List.of(at(BIRTH, enroll(T, A))));
         all.put("adopted", List.of(at(BIRTH, enroll(T, A)), at(BIRTH + 1, adopt(T))));
         all.put("adopted without members", List.of(at(BIRTH, enrollWithoutMembers(T)), at(BIRTH + 2, adopt(T))));
         all.put("one-phase", List.of(at(BIRTH, onePhase(T))));
-        all.put("committed, owing", List.of(at(BIRTH, decide(T, A, B, READER)), at(BIRTH, acknowledged(T, "b"))));
+        all.put("committed, unacknowledged", List.of(at(BIRTH, decide(T, A, B, READER)), at(BIRTH, acknowledged(T, "b"))));
         all.put(
-                "committed by who adopted",
+                "committed after adoption",
                 List.of(at(BIRTH, enroll(T, A)), at(BIRTH + 1, adopt(T)), at(BIRTH + 1, decide(T, A))));
         all.put("committed, heuristic", List.of(at(BIRTH, decide(T, A)), at(BIRTH, heuristic(T, "a"))));
         all.put("committed, finished", List.of(at(BIRTH, decide(T, A)), at(BIRTH, acknowledged(T, "a"))));
@@ -84,7 +87,7 @@ class GroupModelTest {
         return List.of(
                 enroll(id, A, B),
                 enrollWithoutMembers(id),
-                enrollUnder("k", "d", id),
+                enrollWithKey("k", "d", id),
                 decide(id),
                 decide(id, A, B),
                 decide(id, READER),
@@ -101,13 +104,13 @@ class GroupModelTest {
                 resolved(id, "b"));
     }
 
-    static Stream<String> standingNames() {
-        return standings().keySet().stream();
+    static Stream<String> startStateNames() {
+        return startStates().keySet().stream();
     }
 
     @ParameterizedTest
-    @MethodSource("standingNames")
-    void everyRecordInEveryTermDoesWhatTheRulesSay(String name) {
+    @MethodSource("startStateNames")
+    void matchesTheReferenceModelForEveryRecordStateAndTerm(String name) {
         List<LogRecord> records = Stream.concat(
                         records(T).stream(),
                         Stream.of(
@@ -118,18 +121,18 @@ class GroupModelTest {
                 .toList();
         for (LogRecord record : records) {
             for (long term : LongStream.rangeClosed(BIRTH - 1, BIRTH + 3).toArray()) {
-                Pair pair = new Pair(List.of(T));
-                standings().get(name).forEach(entry -> pair.apply(entry.record(), entry.term(), name));
+                StateAndModel pair = new StateAndModel(List.of(T));
+                startStates().get(name).forEach(entry -> pair.apply(entry.record(), entry.term(), name));
                 String when = record + " in term " + term + " when " + name;
                 pair.apply(record, term, when);
-                // G3: once more changes nothing, and the same stands.
+                // G3: a duplicate changes nothing and has the same result.
                 pair.apply(record, term, when + ", twice");
             }
         }
     }
 
     @Test
-    void anySequenceOfRecordsDoesWhatTheRulesSay() {
+    void matchesTheReferenceModelForRandomRecordSequences() {
         for (long seed : seeds(1_500)) {
             Random random = new Random(seed);
             List<TransactionId> ids = new ArrayList<>();
@@ -137,7 +140,7 @@ class GroupModelTest {
                 ids.add(Births.born(1, sequence));
                 ids.add(Births.born(2, sequence));
             }
-            Pair pair = new Pair(ids);
+            StateAndModel pair = new StateAndModel(ids);
             long term = 1;
             for (int i = 0; i < 80; i++) {
                 term += random.nextInt(15) == 0 ? 1 : 0;
@@ -152,7 +155,7 @@ class GroupModelTest {
     }
 
     @Test
-    void G2_theSameRecordsGiveTheSameBytesOnEveryReplica() {
+    void G2_sameRecordsProduceIdenticalSnapshotsOnEveryReplica() {
         for (long seed : seeds(300)) {
             List<Entry> log = randomLog(new Random(seed));
             GroupState live = founded();
@@ -164,20 +167,20 @@ class GroupModelTest {
                 ApplyResult result = live.apply(entry.record(), entry.term());
                 assertThat(installed.apply(entry.record(), entry.term())).isEqualTo(result);
                 if (i == cut) {
-                    installed = GroupScript.restored(GroupScript.snapshot(installed));
+                    installed = GroupFixtures.restored(GroupFixtures.snapshot(installed));
                 }
             }
             log.forEach(entry -> replayed.apply(entry.record(), entry.term()));
-            byte[] expected = GroupScript.snapshot(live);
-            assertThat(GroupScript.snapshot(replayed)).as("seed %d", seed).isEqualTo(expected);
-            assertThat(GroupScript.snapshot(installed))
+            byte[] expected = GroupFixtures.snapshot(live);
+            assertThat(GroupFixtures.snapshot(replayed)).as("seed %d", seed).isEqualTo(expected);
+            assertThat(GroupFixtures.snapshot(installed))
                     .as("seed %d, snapshot after %d", seed, cut)
                     .isEqualTo(expected);
         }
     }
 
     @Test
-    void G3_aRecordAppliedTwiceInARowIsTheSameAsOnce() {
+    void G3_applyingARecordIsIdempotent() {
         for (long seed : seeds(300)) {
             GroupState once = founded();
             GroupState twice = founded();
@@ -188,7 +191,7 @@ class GroupModelTest {
                     twice.apply(entry.record(), entry.term());
                 }
             }
-            assertThat(GroupScript.snapshot(twice)).as("seed %d", seed).isEqualTo(GroupScript.snapshot(once));
+            assertThat(GroupFixtures.snapshot(twice)).as("seed %d", seed).isEqualTo(GroupFixtures.snapshot(once));
         }
     }
 
@@ -206,19 +209,19 @@ class GroupModelTest {
         return log;
     }
 
-    /** A fixed number of seeds that every run tries, and one that no run tried before. */
+    /** Returns {@code count} fixed seeds and one seed that differs in every run. */
     private static long[] seeds(int count) {
         return LongStream.concat(LongStream.range(0, count), LongStream.of(System.nanoTime()))
                 .toArray();
     }
 
-    /** The state and its model, side by side. */
-    private static final class Pair {
+    /** Applies records to both the state and the model, and asserts that they agree. */
+    private static final class StateAndModel {
         private final GroupState state = founded();
         private final GroupModel model = new GroupModel(Births.INCARNATION);
         private final List<TransactionId> observed;
 
-        Pair(List<TransactionId> observed) {
+        StateAndModel(List<TransactionId> observed) {
             this.observed = observed;
             model.apply(abort(Births.bornElsewhere(1, 1)), 1);
         }

@@ -1,22 +1,22 @@
 package io.assent.protocol.state;
 
-import static io.assent.protocol.state.GroupScript.A;
-import static io.assent.protocol.state.GroupScript.B;
-import static io.assent.protocol.state.GroupScript.READER;
-import static io.assent.protocol.state.GroupScript.abort;
-import static io.assent.protocol.state.GroupScript.acknowledged;
-import static io.assent.protocol.state.GroupScript.adopt;
-import static io.assent.protocol.state.GroupScript.decide;
-import static io.assent.protocol.state.GroupScript.enroll;
-import static io.assent.protocol.state.GroupScript.enrollUnder;
-import static io.assent.protocol.state.GroupScript.enrollWithoutMembers;
-import static io.assent.protocol.state.GroupScript.forget;
-import static io.assent.protocol.state.GroupScript.founded;
-import static io.assent.protocol.state.GroupScript.heuristic;
-import static io.assent.protocol.state.GroupScript.onePhase;
-import static io.assent.protocol.state.GroupScript.resolved;
-import static io.assent.protocol.state.GroupScript.restored;
-import static io.assent.protocol.state.GroupScript.snapshot;
+import static io.assent.protocol.state.GroupFixtures.A;
+import static io.assent.protocol.state.GroupFixtures.B;
+import static io.assent.protocol.state.GroupFixtures.READER;
+import static io.assent.protocol.state.GroupFixtures.abort;
+import static io.assent.protocol.state.GroupFixtures.acknowledged;
+import static io.assent.protocol.state.GroupFixtures.adopt;
+import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.enroll;
+import static io.assent.protocol.state.GroupFixtures.enrollWithKey;
+import static io.assent.protocol.state.GroupFixtures.enrollWithoutMembers;
+import static io.assent.protocol.state.GroupFixtures.forget;
+import static io.assent.protocol.state.GroupFixtures.founded;
+import static io.assent.protocol.state.GroupFixtures.heuristic;
+import static io.assent.protocol.state.GroupFixtures.onePhase;
+import static io.assent.protocol.state.GroupFixtures.resolved;
+import static io.assent.protocol.state.GroupFixtures.restored;
+import static io.assent.protocol.state.GroupFixtures.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -31,7 +31,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The content of a snapshot. */
+/** Tests the encoding and decoding of snapshots of a group's replicated state. */
 @Tag("G2")
 class GroupStateCodecTest {
 
@@ -39,7 +39,7 @@ class GroupStateCodecTest {
         return Births.born(5, sequence);
     }
 
-    /** A state that holds something of everything. */
+    /** Returns a state with transactions in every phase, an idempotency key, acceptor lists and a horizon. */
     private static GroupState full() {
         GroupState state = founded();
         for (LogRecord record : new LogRecord[] {
@@ -47,7 +47,7 @@ class GroupStateCodecTest {
             forget(5, 0),
             enroll(t(1), A, B),
             enrollWithoutMembers(t(2)),
-            enrollUnder("k", "digest", t(3)),
+            enrollWithKey("k", "digest", t(3)),
             onePhase(t(4)),
             decide(t(5), A, B, READER),
             acknowledged(t(5), "b"),
@@ -60,13 +60,13 @@ class GroupStateCodecTest {
             decide(t(9), READER),
             decide(t(10), A),
             acknowledged(t(10), "a"),
-            GroupScript.acceptors(1, 2, 3),
+            GroupFixtures.acceptors(1, 2, 3),
             decide(t(5_000), READER)
         }) {
             state.apply(record, 5);
         }
         state.apply(adopt(t(1)), 6);
-        state.apply(GroupScript.acceptors(1, 2, 4), 6);
+        state.apply(GroupFixtures.acceptors(1, 2, 4), 6);
         state.apply(new LogRecord.Holders(List.of("n3", "n1")), 6);
         state.apply(new LogRecord.Holders(List.of("n1", "n2")), 6);
         state.advance(7);
@@ -74,7 +74,7 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void aSnapshotHoldsEverythingThatIsRead() {
+    void snapshotRoundTripPreservesAllReadableState() {
         GroupState state = full();
         GroupState copy = restored(snapshot(state));
         for (long sequence = 0; sequence < 5_002; sequence++) {
@@ -94,7 +94,7 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void aSnapshotOfTheFirstFormatNamesNobodyWhoHasHadData() {
+    void readsAFormat1SnapshotWithAnEmptyListOfDataHolders() {
         byte[] second = snapshot(founded());
         byte[] first = Arrays.copyOf(second, second.length - Integer.BYTES);
         first[0] = 1;
@@ -103,16 +103,16 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void aSnapshotOfASnapshotHasTheSameBytes() {
+    void reEncodingADecodedSnapshotProducesTheSameBytes() {
         byte[] once = snapshot(full());
         assertThat(snapshot(restored(once))).isEqualTo(once);
     }
 
     @Test
-    void equalStatesHaveEqualBytesWhateverTheyForgotOnTheWay() {
+    void expiredTransactionsDoNotAffectTheSnapshotBytes() {
         GroupState straight = founded();
         GroupState detour = founded();
-        detour.apply(decide(t(0), GroupScript.member("x", READER.vote())), 5);
+        detour.apply(decide(t(0), GroupFixtures.member("x", READER.vote())), 5);
         detour.apply(decide(t(1), READER), 5);
         straight.apply(decide(t(1), READER), 5);
         for (GroupState state : List.of(straight, detour)) {
@@ -124,39 +124,39 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void whatIsRestoredGoesOnLikeTheOriginal() {
+    void restoredStateAppliesFurtherRecordsLikeTheOriginal() {
         GroupState state = full();
         GroupState copy = restored(snapshot(state));
         List<LogRecord> more = new ArrayList<>(List.of(
-                enrollUnder("k", "digest", t(20)),
+                enrollWithKey("k", "digest", t(20)),
                 acknowledged(t(5), "a"),
                 abort(t(1)),
                 resolved(t(6), "a"),
                 resolved(t(7), "a"),
                 abort(t(2)),
                 abort(t(3)),
-                GroupScript.onePhaseResult(t(4), Outcome.ABORTED),
+                GroupFixtures.onePhaseResult(t(4), Outcome.ABORTED),
                 forget(5, 9),
-                enrollUnder("k", "other", Births.born(7, 0))));
+                enrollWithKey("k", "other", Births.born(7, 0))));
         for (LogRecord record : more) {
             assertThat(copy.apply(record, 7)).as("%s", record).isEqualTo(state.apply(record, 7));
         }
-        assertThat(copy.apply(enrollUnder("k", "other", Births.born(7, 0)), 7)).isEqualTo(Known.APPLIED);
+        assertThat(copy.apply(enrollWithKey("k", "other", Births.born(7, 0)), 7)).isEqualTo(Known.APPLIED);
         assertThat(snapshot(copy)).isEqualTo(snapshot(state));
     }
 
     @Test
-    void anEmptyStateHasASnapshot() {
+    void uninitializedStateSurvivesASnapshotRoundTrip() {
         GroupState copy = restored(snapshot(new GroupState(65_535)));
         assertThat(copy.group()).isEqualTo(65_535);
         assertThat(copy.founded()).isNull();
         assertThat(copy.lastTerm()).isZero();
-        copy.apply(GroupScript.founding(Births.INCARNATION, 0), 1);
+        copy.apply(GroupFixtures.founding(Births.INCARNATION, 0), 1);
         assertThat(copy.founded()).isNotNull();
     }
 
     @Test
-    void aSnapshotThatIsCutShortIsNotRead() {
+    void rejectsATruncatedSnapshot() {
         byte[] whole = snapshot(full());
         for (int length = 0; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
@@ -165,7 +165,7 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void aNewerFormatIsRefusedAndSaysWhatToDo() {
+    void rejectsAnUnknownFormatAsWrittenByANewerVersion() {
         byte[] bytes = snapshot(founded());
         bytes[0] = 99;
         assertThatIllegalArgumentException().isThrownBy(() -> restored(bytes)).withMessageContaining("newer version");

@@ -9,11 +9,11 @@ public final class GroupStates {
     private GroupStates() {}
 
     public static byte[] encode(GroupState state) {
-        return GroupScript.snapshot(state);
+        return GroupFixtures.snapshot(state);
     }
 
     public static GroupState decode(byte[] snapshot) {
-        return GroupScript.restored(snapshot);
+        return GroupFixtures.restored(snapshot);
     }
 
     /** Overwrites the fields by which a group rejects pages. */

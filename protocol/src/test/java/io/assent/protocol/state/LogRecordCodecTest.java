@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The content of a log entry. */
+/** Tests the encoding and decoding of log entries, each of which is a batch of records. */
 class LogRecordCodecTest {
 
     private static final TransactionId T = Births.born(0xffff_ffffL, 0xffff_ffffL, Protocol.PAXOS_COMMIT);
@@ -42,9 +42,9 @@ class LogRecordCodecTest {
 
     private static Stream<LogRecord> recordsBeforeVersion2() {
         return Stream.of(
-                GroupScript.founding(Births.INCARNATION, 7),
-                GroupScript.founding(List.of()),
-                GroupScript.founding(List.of(new SlotRange(0, 0), new SlotRange(5, 16_383))),
+                GroupFixtures.founding(Births.INCARNATION, 7),
+                GroupFixtures.founding(List.of()),
+                GroupFixtures.founding(List.of(new SlotRange(0, 0), new SlotRange(5, 16_383))),
                 new LogRecord.Enrolled(T, null, 1, 2, null, null),
                 new LogRecord.Enrolled(T, List.of(), -1, Long.MAX_VALUE, "key", null),
                 new LogRecord.Enrolled(T, List.of(BARE, FULL), 1, 2, "ключ", "digest"),
@@ -59,8 +59,8 @@ class LogRecordCodecTest {
                 new LogRecord.OnePhaseResult(T, Outcome.ABORTED, 5),
                 new LogRecord.Learned(T, List.of(BARE, FULL), Outcome.COMMITTED, 6),
                 new LogRecord.Learned(T, List.of(), Outcome.ABORTED, 0),
-                GroupScript.acceptors(1),
-                GroupScript.acceptors(-1, Long.MIN_VALUE, 3),
+                GroupFixtures.acceptors(1),
+                GroupFixtures.acceptors(-1, Long.MIN_VALUE, 3),
                 new LogRecord.Acknowledged(T, List.of()),
                 new LogRecord.Acknowledged(T, List.of("a", "b")),
                 new LogRecord.HeuristicReported(T, "a", HeuristicKind.COMMIT),
@@ -78,25 +78,25 @@ class LogRecordCodecTest {
 
     @ParameterizedTest
     @MethodSource("records")
-    void aRecordIsReadAsItWasWritten(LogRecord record) {
+    void everyRecordTypeRoundTrips(LogRecord record) {
         assertThat(LogRecordCodec.decode(LogRecordCodec.encode(List.of(record))))
                 .containsExactly(record);
     }
 
     @Test
-    void aBatchIsReadInItsOrder() {
+    void batchRoundTripsInOrder() {
         List<LogRecord> batch = records().toList();
         assertThat(LogRecordCodec.decode(LogRecordCodec.encode(batch))).isEqualTo(batch);
     }
 
     @Test
-    void anEmptyBatchIsABarrierWithoutRecords() {
+    void emptyBatchRoundTrips() {
         assertThat(LogRecordCodec.decode(LogRecordCodec.encode(List.of()))).isEmpty();
     }
 
     @Test
     void theFormatOfTheLogDoesNotChange() {
-        // These bytes are in the logs of running groups: a change of them needs a new format.
+        // Existing logs contain these bytes, so changing them requires a new format.
         List<LogRecord> batch = List.of(
                 new LogRecord.Decided(
                         Births.born(1, 2),
@@ -116,7 +116,7 @@ class LogRecordCodecTest {
 
     @ParameterizedTest
     @MethodSource("records")
-    void anEntryThatIsCutShortIsNotRead(LogRecord record) {
+    void rejectsATruncatedEntry(LogRecord record) {
         byte[] whole = LogRecordCodec.encode(List.of(record));
         for (int length = 0; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
@@ -128,7 +128,7 @@ class LogRecordCodecTest {
     }
 
     @Test
-    void aNewerFormatIsRefusedAndSaysWhatToDo() {
+    void rejectsAnUnknownFormatAsWrittenByANewerVersion() {
         byte[] bytes = LogRecordCodec.encode(List.of());
         bytes[0] = 2;
         assertThatIllegalArgumentException()
@@ -137,7 +137,7 @@ class LogRecordCodecTest {
     }
 
     @Test
-    void anUnknownKindIsRefusedAndSaysWhatToDo() {
+    void rejectsAnUnknownRecordTypeAsWrittenByANewerVersion() {
         byte[] bytes = LogRecordCodec.encode(List.of(new LogRecord.Aborted(T)));
         bytes[5] = 99;
         assertThatIllegalArgumentException()
@@ -146,7 +146,7 @@ class LogRecordCodecTest {
     }
 
     @Test
-    void aCountThatNoEntryCanHoldIsRefusedBeforeItCostsMemory() {
+    void rejectsAnImpossiblyLargeRecordCount() {
         byte[] bytes = LogRecordCodec.encode(List.of(new LogRecord.Aborted(T)));
         bytes[1] = 0x7f;
         assertThatIllegalArgumentException().isThrownBy(() -> LogRecordCodec.decode(bytes));

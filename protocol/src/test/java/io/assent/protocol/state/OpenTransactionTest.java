@@ -6,7 +6,7 @@ import io.assent.protocol.Births;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Until when a leader that takes a transaction over waits (1.9): clocks of two nodes may be hours apart. */
+/** Tests the deadline that a new leader uses for an open transaction when the nodes' clocks differ (1.9). */
 @Tag("1.9")
 class OpenTransactionTest {
 
@@ -18,29 +18,29 @@ class OpenTransactionTest {
     }
 
     @Test
-    void theDeadlineIsKeptByAClockThatAgrees() {
+    void keepsTheDeadlineIfTheNewLeadersClockAgrees() {
         assertThat(begun(BEGUN, BEGUN + TIMEOUT).deadlineAt(BEGUN + 1)).isEqualTo(BEGUN + TIMEOUT);
     }
 
     @Test
-    void byAClockThatIsBehindItHasItsTimeoutOnceMoreAndNoLonger() {
+    void capsTheDeadlineAtOneTimeoutFromNowIfTheNewLeadersClockIsBehind() {
         long behind = BEGUN - 3_600_000;
         assertThat(begun(BEGUN, BEGUN + TIMEOUT).deadlineAt(behind)).isEqualTo(behind + TIMEOUT);
     }
 
     @Test
-    void byAClockThatIsAheadItIsOver() {
+    void deadlineHasPassedIfTheNewLeadersClockIsFarAhead() {
         long ahead = BEGUN + 3_600_000;
         assertThat(begun(BEGUN, BEGUN + TIMEOUT).deadlineAt(ahead)).isLessThan(ahead);
     }
 
     @Test
-    void withoutATimeOfBeginTheDeadlineCounts() {
+    void usesTheStoredDeadlineIfTheBeginTimeIsUnknown() {
         assertThat(begun(0, BEGUN).deadlineAt(BEGUN - 1_000)).isEqualTo(BEGUN);
     }
 
     @Test
-    void withoutADeadlineItsTimeIsOver() {
+    void timesOutImmediatelyIfNoDeadlineIsStored() {
         assertThat(begun(0, 0).deadlineAt(BEGUN)).isEqualTo(BEGUN);
     }
 }

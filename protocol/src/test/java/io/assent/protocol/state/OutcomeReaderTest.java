@@ -1,17 +1,17 @@
 package io.assent.protocol.state;
 
-import static io.assent.protocol.state.GroupScript.A;
-import static io.assent.protocol.state.GroupScript.B;
-import static io.assent.protocol.state.GroupScript.READER;
-import static io.assent.protocol.state.GroupScript.abort;
-import static io.assent.protocol.state.GroupScript.acknowledged;
-import static io.assent.protocol.state.GroupScript.decide;
-import static io.assent.protocol.state.GroupScript.enroll;
-import static io.assent.protocol.state.GroupScript.forget;
-import static io.assent.protocol.state.GroupScript.founded;
-import static io.assent.protocol.state.GroupScript.heuristic;
-import static io.assent.protocol.state.GroupScript.onePhase;
-import static io.assent.protocol.state.GroupScript.onePhaseResult;
+import static io.assent.protocol.state.GroupFixtures.A;
+import static io.assent.protocol.state.GroupFixtures.B;
+import static io.assent.protocol.state.GroupFixtures.READER;
+import static io.assent.protocol.state.GroupFixtures.abort;
+import static io.assent.protocol.state.GroupFixtures.acknowledged;
+import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.enroll;
+import static io.assent.protocol.state.GroupFixtures.forget;
+import static io.assent.protocol.state.GroupFixtures.founded;
+import static io.assent.protocol.state.GroupFixtures.heuristic;
+import static io.assent.protocol.state.GroupFixtures.onePhase;
+import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** U1 to U5: "unknown means aborted" exactly where it is proven; and the answer for each branch. */
+/**
+ * Tests the outcome that a replica reports for a transaction and for each branch. An unknown transaction, which has no
+ * record in the log, is reported as aborted only if it provably cannot commit (U1 to U5).
+ */
 @Tag("L2")
 @Tag("U1")
 @Tag("U2")
@@ -63,34 +66,34 @@ class OutcomeReaderTest {
     // U1
 
     @Test
-    void U1_absentAndALaterTermIsAppliedMeansAborted() {
+    void U1_unknownTransactionIsAbortedOnceALaterTermIsApplied() {
         state.advance(6);
-        Result answer = OutcomeReader.read(state, null, T);
-        assertThat(answer.status()).isEqualTo(Status.ABORTED);
-        assertThat(answer.reason()).isEqualTo(AbortReason.of(Code.COORDINATOR_LOST));
+        Result result = OutcomeReader.read(state, null, T);
+        assertThat(result.status()).isEqualTo(Status.ABORTED);
+        assertThat(result.reason()).isEqualTo(AbortReason.of(Code.COORDINATOR_LOST));
     }
 
     @Test
-    void U1_absentInItsOwnTermIsPending_M2() {
+    void U1_unknownTransactionOfTheCurrentTermIsPending_M2() {
         state.advance(5);
         assertThat(status(null, T)).isEqualTo(Status.PENDING);
     }
 
     @Test
-    void U1_absentBeforeItsTermIsPending() {
+    void U1_unknownTransactionOfAFutureTermIsPending() {
         state.advance(4);
         assertThat(status(null, T)).isEqualTo(Status.PENDING);
     }
 
     @Test
-    void U1_anotherIncarnationIsExpiredAndNeverAborted() {
+    void U1_transactionOfAnotherGroupIncarnationIsExpiredInsteadOfAborted() {
         state.advance(6);
         assertThat(status(null, Births.bornElsewhere(5, 10))).isEqualTo(Status.EXPIRED);
         assertThat(status(table(5, 20), Births.bornElsewhere(5, 10))).isEqualTo(Status.EXPIRED);
     }
 
     @Test
-    void U1_belowTheHorizonIsExpiredAndNeverAborted() {
+    void U1_transactionPastRetentionIsExpiredInsteadOfAborted() {
         state.apply(forget(5, 10), 6);
         assertThat(status(null, T)).isEqualTo(Status.EXPIRED);
         assertThat(status(table(5, 20), T)).isEqualTo(Status.EXPIRED);
@@ -98,23 +101,23 @@ class OutcomeReaderTest {
     }
 
     @Test
-    void U1_saysNothingOfAPaxosCommitTransaction() {
-        state.apply(GroupScript.acceptors(1, 2, 3), 5);
+    void U1_unknownPaxosCommitTransactionStaysPendingAfterItsTermEnds() {
+        state.apply(GroupFixtures.acceptors(1, 2, 3), 5);
         state.advance(6);
         assertThat(status(null, PAXOS)).isEqualTo(Status.PENDING);
     }
 
     @Test
-    void Q2_aTransactionOfATermWithoutAcceptorsWasNeverBorn() {
-        state.apply(GroupScript.acceptors(1, 2, 3), 4);
+    void Q2_unknownPaxosCommitTransactionIsAbortedIfItsTermEndedWithoutAcceptors() {
+        state.apply(GroupFixtures.acceptors(1, 2, 3), 4);
         state.advance(5);
-        assertThat(status(null, PAXOS)).as("its term goes on").isEqualTo(Status.PENDING);
+        assertThat(status(null, PAXOS)).as("before the term ends").isEqualTo(Status.PENDING);
         state.advance(6);
         assertThat(status(null, PAXOS)).isEqualTo(Status.ABORTED);
     }
 
     @Test
-    void U1_anEnrolledTransactionIsPendingWhateverTermIsApplied() {
+    void U1_loggedUndecidedTransactionStaysPendingInLaterTerms() {
         state.apply(enroll(T, A), 5);
         state.advance(9);
         assertThat(status(null, T)).isEqualTo(Status.PENDING);
@@ -125,43 +128,43 @@ class OutcomeReaderTest {
     // U2
 
     @Test
-    void U2_theLeaderOfItsTermThatIssuedItAndHasItNowhereAnswersAborted() {
+    void U2_issuingLeaderPresumesAbortIfATransactionIsNeitherInMemoryNorInTheLog() {
         state.advance(5);
-        Result answer = OutcomeReader.read(state, table(5, 10), T);
-        assertThat(answer.status()).isEqualTo(Status.ABORTED);
-        assertThat(answer.reason()).isEqualTo(AbortReason.of(Code.PRESUMED));
+        Result result = OutcomeReader.read(state, table(5, 10), T);
+        assertThat(result.status()).isEqualTo(Status.ABORTED);
+        assertThat(result.reason()).isEqualTo(AbortReason.of(Code.PRESUMED));
     }
 
     @Test
-    void U2_whatIsInTheTableIsPending() {
+    void U2_transactionStillInTheLeadersMemoryIsPending() {
         state.advance(5);
         assertThat(status(table(5, 10, T), T)).isEqualTo(Status.PENDING);
     }
 
     @Test
-    void U2_theLeaderOfAnotherTermProvesNothing() {
+    void U2_leaderOfAnotherTermReportsAnUnknownTransactionAsPending() {
         state.advance(4);
         assertThat(status(table(4, 20), T)).isEqualTo(Status.PENDING);
         assertThat(status(table(6, 20), T)).isEqualTo(Status.PENDING);
     }
 
     @Test
-    void U2_whatTheLeaderOfItsTermNeverIssuedIsNotFound() {
+    void U2_idAboveTheLeadersLastSequenceNumberIsReportedAsNeverIssued() {
         state.advance(5);
         assertThat(status(table(5, 9), T)).isEqualTo(Status.NEVER_ISSUED);
         assertThat(status(table(5, -1), Births.born(5, 0))).isEqualTo(Status.NEVER_ISSUED);
     }
 
     @Test
-    void U2_holdsForPaxosCommitToo() {
+    void U2_issuingLeaderPresumesAbortOfAPaxosCommitTransactionOnlyIfNotInMemory() {
         state.advance(5);
         assertThat(status(table(5, 10), PAXOS)).isEqualTo(Status.ABORTED);
         assertThat(status(table(5, 10, PAXOS), PAXOS)).isEqualTo(Status.PENDING);
     }
 
     @Test
-    void U2_looksIntoTheTableFirstAndThenIntoTheState() {
-        // The transaction moves from the table to the state just after the table was asked.
+    void U2_transactionThatCommitsDuringTheReadIsReportedAsCommitted() {
+        // The transaction moves from the leader's table to the state while the reader checks the table.
         BirthTable moving = new BirthTable() {
             @Override
             public long term() {
@@ -183,8 +186,8 @@ class OutcomeReaderTest {
     }
 
     @Test
-    void U2_looksAtTheIssuedNumberBeforeItLooksIntoTheTable() {
-        // The transaction is begun just after the table was asked: it is not "issued and gone".
+    void U2_transactionThatBeginsDuringTheReadIsNotReportedAsAborted() {
+        // The transaction begins just after the table check, so it must not look issued and already removed.
         BirthTable beginning = new BirthTable() {
             private long issued = 9;
 
@@ -210,25 +213,25 @@ class OutcomeReaderTest {
     // U3
 
     @Test
-    void U3_aTerminalFactIsAnsweredByAnyReplica() {
-        TransactionId owing = Births.born(5, 11);
+    void U3_everyReplicaReportsALoggedOutcome() {
+        TransactionId unacknowledged = Births.born(5, 11);
         TransactionId aborted = Births.born(5, 12);
         TransactionId hazard = Births.born(5, 13);
         state.apply(decide(T, A), 5);
         state.apply(acknowledged(T, "a"), 5);
-        state.apply(decide(owing, A), 5);
+        state.apply(decide(unacknowledged, A), 5);
         state.apply(abort(aborted), 5);
         state.apply(heuristic(hazard, "a"), 5);
-        for (Table table : new Table[] {null, table(5, 20), table(5, 20, T, owing, aborted, hazard), table(9, 0)}) {
+        for (Table table : new Table[] {null, table(5, 20), table(5, 20, T, unacknowledged, aborted, hazard), table(9, 0)}) {
             assertThat(status(table, T)).isEqualTo(Status.COMMITTED);
-            assertThat(status(table, owing)).isEqualTo(Status.COMMITTED);
+            assertThat(status(table, unacknowledged)).isEqualTo(Status.COMMITTED);
             assertThat(status(table, aborted)).isEqualTo(Status.ABORTED);
             assertThat(status(table, hazard)).isEqualTo(Status.ABORTED);
         }
     }
 
     @Test
-    void U3_aOnePhaseTransactionIsPendingUntilItsMemberTold_M14() {
+    void U3_onePhaseCommitIsPendingUntilItsResultIsLogged_M14() {
         state.apply(onePhase(T), 5);
         state.advance(9);
         assertThat(status(null, T)).isEqualTo(Status.PENDING);
@@ -237,24 +240,24 @@ class OutcomeReaderTest {
         assertThat(status(null, T)).isEqualTo(Status.COMMITTED);
     }
 
-    // Answers for branches (L2)
+    // Branch lookups (L2)
 
     @Test
-    void L2_aMemberThatVotedYesIsToldToCommit() {
+    void L2_lookupReturnsCommittedToEveryYesVoterOfACommittedTransaction() {
         for (boolean finished : new boolean[] {false, true}) {
             TransactionId id = Births.born(5, finished ? 1 : 2);
             state.apply(decide(id, A, B, READER), 5);
             if (finished) {
                 state.apply(acknowledged(id, "a", "b"), 5);
             }
-            Result answer = OutcomeReader.read(state, null, id);
-            assertThat(answer.forBranch("a")).isEqualTo(Status.COMMITTED);
-            assertThat(answer.forBranch("b")).isEqualTo(Status.COMMITTED);
+            Result result = OutcomeReader.read(state, null, id);
+            assertThat(result.forBranch("a")).isEqualTo(Status.COMMITTED);
+            assertThat(result.forBranch("b")).isEqualTo(Status.COMMITTED);
         }
     }
 
     @Test
-    void L2_aBranchOutsideTheDecisionIsToldThatItAborted_M18() {
+    void L2_lookupReturnsAbortedToANonMemberOfACommittedTransaction_M18() {
         state.apply(decide(T, A), 5);
         assertThat(OutcomeReader.read(state, null, T).forBranch("stranger")).isEqualTo(Status.ABORTED);
         state.apply(acknowledged(T, "a"), 5);
@@ -262,7 +265,7 @@ class OutcomeReaderTest {
     }
 
     @Test
-    void L2_aReadOnlyMemberIsGoneSoThatALaterBranchOfItIsToldThatItAborted_M15() {
+    void L2_lookupReturnsAbortedToAReadOnlyVoterOfACommittedTransaction_M15() {
         state.apply(decide(T, A, READER), 5);
         assertThat(OutcomeReader.read(state, null, T).forBranch("reader")).isEqualTo(Status.ABORTED);
         state.apply(acknowledged(T, "a"), 5);
@@ -270,7 +273,7 @@ class OutcomeReaderTest {
     }
 
     @Test
-    void L2_theMemberOfAOnePhaseCommitIsToldToCommit() {
+    void L2_lookupReturnsCommittedOnlyToTheMemberOfACompletedOnePhaseCommit() {
         state.apply(onePhase(T), 5);
         assertThat(OutcomeReader.read(state, null, T).forBranch("a")).isEqualTo(Status.PENDING);
         state.apply(onePhaseResult(T, Outcome.COMMITTED), 5);
@@ -279,7 +282,7 @@ class OutcomeReaderTest {
     }
 
     @Test
-    void L2_everyBranchOfAnAbortedPendingOrExpiredTransactionIsToldThat() {
+    void L2_branchLookupReturnsTheStatusOfAnAbortedPendingOrExpiredTransaction() {
         state.apply(abort(T), 5);
         assertThat(OutcomeReader.read(state, null, T).forBranch("a")).isEqualTo(Status.ABORTED);
         TransactionId pending = Births.born(5, 11);
@@ -290,7 +293,7 @@ class OutcomeReaderTest {
     }
 
     @Test
-    void lookup_aBranchOfATransactionThatWasNeverIssuedIsToldToWait() {
+    void branchLookupReturnsPendingForAnIdThatWasNeverIssued() {
         state.advance(5);
         assertThat(OutcomeReader.read(state, table(5, 9), T).forBranch("a")).isEqualTo(Status.PENDING);
     }

@@ -12,11 +12,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the table that assigns the hash slots of idempotency keys to Raft groups. */
 class SlotTableTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 7, 100, 1_000, 1_024})
-    void aNewClusterHasTheSlotsOfTheReleases(int groups) {
+    void initialSlotAssignmentMatchesEarlierReleases(int groups) {
         int[] released = IntStream.range(0, SlotRange.SLOTS)
                 .map(slot -> ((slot + 1) * groups - 1) / SlotRange.SLOTS)
                 .toArray();
@@ -29,7 +30,7 @@ class SlotTableTest {
     }
 
     @Test
-    void randomAssignmentsMatchAnArray() {
+    void behavesLikeAnArrayOfOwnersUnderRandomAssignments() {
         SplittableRandom random = new SplittableRandom(1);
         SlotTable table = SlotTable.even(1);
         int[] expected = new int[SlotRange.SLOTS];
@@ -58,7 +59,7 @@ class SlotTableTest {
 
     @ParameterizedTest
     @CsvSource({"11, 16383, slot 10 has no owner", "9, 16383, slot 9 has two owners", "10, 99, slot 100 has no owner"})
-    void everySlotNeedsExactlyOneOwner(int from, int to, String message) {
+    void rejectsASlotWithNoOwnerOrTwoOwners(int from, int to, String message) {
         List<SlotTable.Range> ranges =
                 List.of(new SlotTable.Range(new SlotRange(from, to), 1), new SlotTable.Range(new SlotRange(0, 9), 0));
 

@@ -1,19 +1,19 @@
 package io.assent.protocol.state;
 
-import static io.assent.protocol.state.GroupScript.A;
-import static io.assent.protocol.state.GroupScript.B;
-import static io.assent.protocol.state.GroupScript.READER;
-import static io.assent.protocol.state.GroupScript.abort;
-import static io.assent.protocol.state.GroupScript.acknowledged;
-import static io.assent.protocol.state.GroupScript.adopt;
-import static io.assent.protocol.state.GroupScript.assertFinished;
-import static io.assent.protocol.state.GroupScript.decide;
-import static io.assent.protocol.state.GroupScript.enroll;
-import static io.assent.protocol.state.GroupScript.enrollWithoutMembers;
-import static io.assent.protocol.state.GroupScript.founded;
-import static io.assent.protocol.state.GroupScript.onePhase;
-import static io.assent.protocol.state.GroupScript.onePhaseResult;
-import static io.assent.protocol.state.GroupScript.open;
+import static io.assent.protocol.state.GroupFixtures.A;
+import static io.assent.protocol.state.GroupFixtures.B;
+import static io.assent.protocol.state.GroupFixtures.READER;
+import static io.assent.protocol.state.GroupFixtures.abort;
+import static io.assent.protocol.state.GroupFixtures.acknowledged;
+import static io.assent.protocol.state.GroupFixtures.adopt;
+import static io.assent.protocol.state.GroupFixtures.assertFinished;
+import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.enroll;
+import static io.assent.protocol.state.GroupFixtures.enrollWithoutMembers;
+import static io.assent.protocol.state.GroupFixtures.founded;
+import static io.assent.protocol.state.GroupFixtures.onePhase;
+import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
+import static io.assent.protocol.state.GroupFixtures.open;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
@@ -25,7 +25,10 @@ import io.assent.protocol.state.OpenTransaction.Phase;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** G1, the term fence, and G5, the fact that each record is answered with. */
+/**
+ * Tests that a log record applies only in a Raft term that may change its transaction (G1), and the result that each
+ * record returns (G5). The term in which a transaction began owns it until a later leader adopts it.
+ */
 @Tag("G1")
 @Tag("G5")
 @Tag("D3")
@@ -43,7 +46,7 @@ class TermFenceTest {
     // DECIDE
 
     @Test
-    void G1_decideOfTheBirthTermCommitsAnAbsentTransaction() {
+    void G1_decisionInTheOriginalTermCommitsAnUnloggedTransaction() {
         assertThat(apply(decide(T, A, READER), BIRTH)).isEqualTo(Known.COMMITTED);
         assertThat(open(state, T).phase()).isEqualTo(Phase.COMMITTED);
         assertThat(open(state, T).members()).containsExactly(A, READER);
@@ -51,20 +54,20 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_decideOfALaterTermThanTheBirthOfAnAbsentTransactionDoesNotApply() {
+    void G1_rejectsADecisionInALaterTermForAnUnloggedTransaction() {
         assertThat(apply(decide(T, A), BIRTH + 1)).isEqualTo(Known.DEAD);
         assertThat(state.read(T)).isEqualTo(new TransactionStatus.Absent(BIRTH + 1, false));
     }
 
     @Test
-    void G1_decideOfAnotherTermThanTheOwnersDoesNotApply() {
+    void G1_rejectsADecisionFromATermThatDoesNotOwnTheTransaction() {
         apply(enroll(T, A), BIRTH);
         assertThat(apply(decide(T, A), BIRTH + 1)).isEqualTo(new ApplyResult.OwnedBy(BIRTH));
         assertThat(open(state, T).phase()).isEqualTo(Phase.ENROLLED);
     }
 
     @Test
-    void G1_decideOfTheBirthTermDoesNotApplyOnceAnotherLeaderAdopted() {
+    void G1_rejectsTheOriginalLeadersDecisionAfterANewLeaderAdoptsTheTransaction() {
         apply(enroll(T, A), BIRTH);
         apply(adopt(T), BIRTH + 1);
         assertThat(apply(decide(T, A), BIRTH)).isEqualTo(new ApplyResult.OwnedBy(BIRTH + 1));
@@ -72,40 +75,40 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_decideOfTheAdoptingTermCommits() {
+    void G1_newLeaderCanCommitATransactionAfterAdoptingIt() {
         apply(enroll(T, A), BIRTH);
         apply(adopt(T), BIRTH + 2);
         assertThat(apply(decide(T, A), BIRTH + 2)).isEqualTo(Known.COMMITTED);
     }
 
     @Test
-    void G1_decideWithoutAYesVoterIsFinishedAtOnceAndKeepsItsMembers() {
+    void G1_commitWithOnlyReadOnlyVotesFinishesImmediatelyAndKeepsItsMembers() {
         assertThat(apply(decide(T, READER), BIRTH)).isEqualTo(Known.COMMITTED);
         assertFinished(state, T, Outcome.COMMITTED, new MemberVote("reader", Vote.READ_ONLY));
     }
 
     @Test
-    void G1_decideOfAnEmptyTransactionIsFinishedAtOnce() {
+    void G1_commitWithoutMembersFinishesImmediately() {
         assertThat(apply(decide(T), BIRTH)).isEqualTo(Known.COMMITTED);
         assertFinished(state, T, Outcome.COMMITTED);
     }
 
     @Test
-    void G1_membersAreSetOnce() {
+    void G1_secondDecisionDoesNotChangeTheMembers() {
         apply(decide(T, A), BIRTH);
         assertThat(apply(decide(T, A, B), BIRTH)).isEqualTo(Known.COMMITTED);
         assertThat(open(state, T).members()).containsExactly(A);
     }
 
     @Test
-    void G1_membersThatAreEnrolledStay() {
+    void G1_secondEnrollRecordDoesNotChangeRecordedMembers() {
         apply(enroll(T, A), BIRTH);
         apply(enroll(T, A, B), BIRTH);
         assertThat(open(state, T).members()).containsExactly(A);
     }
 
     @Test
-    void G1_aSecondEnrollOfTheSameTransactionCompletesItsMembers() {
+    void G1_secondEnrollRecordSetsTheMembersIfTheFirstHadNone() {
         apply(enrollWithoutMembers(T), BIRTH);
         assertThat(apply(enroll(T, A), BIRTH)).isEqualTo(Known.APPLIED);
         apply(enrollWithoutMembers(T), BIRTH);
@@ -115,13 +118,13 @@ class TermFenceTest {
     // ENROLL, ONE_PHASE
 
     @Test
-    void G1_enrollOfAnotherTermThanTheBirthOfAnAbsentTransactionDoesNotApply() {
+    void G1_rejectsAnEnrollRecordInALaterTermForAnUnloggedTransaction() {
         assertThat(apply(enroll(T, A), BIRTH + 1)).isEqualTo(Known.DEAD);
         assertThat(state.open()).isEmpty();
     }
 
     @Test
-    void G1_enrollMakesTheTermThatCarriesItTheOwner() {
+    void G1_enrollRecordStoresTheOwningTermBeginTimeAndDeadline() {
         assertThat(apply(enroll(T, A), BIRTH)).isEqualTo(Known.APPLIED);
         assertThat(open(state, T).owner()).isEqualTo(BIRTH);
         assertThat(open(state, T).createdAt()).isEqualTo(1_000);
@@ -129,7 +132,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_enrollOfTheBirthTermDoesNotApplyOnceAnotherLeaderAdopted() {
+    void G1_rejectsTheOriginalLeadersEnrollRecordAfterANewLeaderAdoptsTheTransaction() {
         apply(enrollWithoutMembers(T), BIRTH);
         apply(adopt(T), BIRTH + 1);
         assertThat(apply(enroll(T, A), BIRTH)).isEqualTo(new ApplyResult.OwnedBy(BIRTH + 1));
@@ -137,7 +140,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_onePhaseOfAnotherTermThanTheOwnersDoesNotApply() {
+    void G1_rejectsAOnePhaseCommitFromATermThatDoesNotOwnTheTransaction() {
         assertThat(apply(onePhase(T), BIRTH + 1)).isEqualTo(Known.DEAD);
         apply(enroll(T, A), BIRTH);
         assertThat(apply(onePhase(T), BIRTH + 1)).isEqualTo(new ApplyResult.OwnedBy(BIRTH));
@@ -145,7 +148,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_nothingDecidesATransactionThatStandsAtOnePhase() {
+    void G1_pendingOnePhaseCommitCannotBeDecidedAbortedOrAdopted() {
         assertThat(apply(onePhase(T), BIRTH)).isEqualTo(Known.ONE_PHASE);
         for (LogRecord record : new LogRecord[] {decide(T, A), enroll(T, B), onePhase(T), abort(T), adopt(T)}) {
             assertThat(apply(record, BIRTH)).as("%s", record).isEqualTo(Known.ONE_PHASE);
@@ -156,7 +159,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_onePhaseResultAppliesInAnyTermOnce() {
+    void G1_acceptsTheFirstOnePhaseResultInAnyTermAndIgnoresASecond() {
         apply(onePhase(T), BIRTH);
         assertThat(apply(onePhaseResult(T, Outcome.COMMITTED), BIRTH + 7)).isEqualTo(Known.COMMITTED);
         assertFinished(state, T, Outcome.COMMITTED, new MemberVote("a", Vote.YES));
@@ -165,14 +168,14 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_onePhaseResultAbortedIsFinished() {
+    void G1_abortedOnePhaseResultFinishesTheTransaction() {
         apply(onePhase(T), BIRTH);
         assertThat(apply(onePhaseResult(T, Outcome.ABORTED), BIRTH + 1)).isEqualTo(Known.ABORTED);
         assertFinished(state, T, Outcome.ABORTED);
     }
 
     @Test
-    void G1_onePhaseResultOfATransactionThatDoesNotStandAtOnePhaseDoesNotApply() {
+    void G1_rejectsAOnePhaseResultWithoutAPendingOnePhaseCommit() {
         apply(enroll(T, A), BIRTH);
         assertThat(apply(onePhaseResult(T, Outcome.COMMITTED), BIRTH + 1)).isEqualTo(new ApplyResult.OwnedBy(BIRTH));
         assertThat(apply(onePhaseResult(Births.born(BIRTH, 1), Outcome.COMMITTED), BIRTH + 1))
@@ -183,7 +186,7 @@ class TermFenceTest {
     // ABORTED
 
     @Test
-    void G1_abortOfTheBirthTermMakesAnAbsentTransactionTerminal_M19() {
+    void G1_abortOfAnUnloggedTransactionInItsOriginalTermPreventsALaterCommit_M19() {
         assertThat(apply(abort(T), BIRTH)).isEqualTo(Known.ABORTED);
         assertThat(apply(decide(T, A), BIRTH)).isEqualTo(Known.ABORTED);
         assertThat(apply(enroll(T, A), BIRTH)).isEqualTo(Known.ABORTED);
@@ -191,13 +194,13 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_abortOfALaterTermLeavesAnAbsentTransactionAbsent() {
+    void G1_abortOfAnUnloggedTransactionInALaterTermStoresNothing() {
         assertThat(apply(abort(T), BIRTH + 1)).isEqualTo(Known.DEAD);
         assertThat(state.read(T)).isInstanceOf(TransactionStatus.Absent.class);
     }
 
     @Test
-    void G1_abortOfTheOwnersTermOrALaterOneAbortsAnEnrolledTransaction() {
+    void G1_owningOrLaterTermCanAbortAnUndecidedTransaction() {
         for (long later : new long[] {0, 1, 9}) {
             TransactionId id = Births.born(BIRTH, 10 + later);
             apply(enroll(id, A), BIRTH);
@@ -207,7 +210,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_abortOfAnEarlierTermThanTheOwnersDoesNotApply() {
+    void G1_rejectsAnAbortFromATermBeforeTheOwningTerm() {
         apply(enroll(T, A), BIRTH);
         apply(adopt(T), BIRTH + 2);
         assertThat(apply(abort(T), BIRTH)).isEqualTo(new ApplyResult.OwnedBy(BIRTH + 2));
@@ -228,7 +231,7 @@ class TermFenceTest {
     // ADOPT
 
     @Test
-    void G1_adoptOfALaterTermMakesItTheOwner() {
+    void G1_adoptionTransfersOwnershipToTheLaterTerm() {
         apply(enroll(T, A), BIRTH);
         assertThat(apply(adopt(T), BIRTH + 3)).isEqualTo(Known.APPLIED);
         assertThat(open(state, T).owner()).isEqualTo(BIRTH + 3);
@@ -236,7 +239,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_adoptTwiceByOneTermIsTheSameAsOnce_G3() {
+    void G1_duplicateAdoptionHasNoEffect_G3() {
         apply(enroll(T, A), BIRTH);
         apply(adopt(T), BIRTH + 3);
         assertThat(apply(adopt(T), BIRTH + 3)).isEqualTo(Known.APPLIED);
@@ -244,7 +247,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_adoptOfAnEarlierTermDoesNotTakeATransactionBack() {
+    void G1_rejectsAnAdoptionFromATermBeforeTheOwningTerm() {
         apply(enroll(T, A), BIRTH);
         apply(adopt(T), BIRTH + 3);
         assertThat(apply(adopt(T), BIRTH + 2)).isEqualTo(new ApplyResult.OwnedBy(BIRTH + 3));
@@ -252,7 +255,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G1_adoptOfAnAbsentOrDecidedTransactionDoesNotApply() {
+    void G1_rejectsAdoptionOfAnUnloggedOrDecidedTransaction() {
         assertThat(apply(adopt(T), BIRTH + 1)).isEqualTo(Known.DEAD);
         apply(decide(T, A), BIRTH);
         assertThat(apply(adopt(T), BIRTH + 1)).isEqualTo(Known.COMMITTED);
@@ -262,7 +265,7 @@ class TermFenceTest {
     // G5
 
     @Test
-    void G5_aRefusedRecordOfAnEnrolledTransactionIsNotDead_M20() {
+    void G5_rejectedDecisionReturnsTheOwningTermInsteadOfImplyingAnAbort_M20() {
         apply(enroll(T, A), BIRTH);
         apply(adopt(T), BIRTH + 1);
         for (long term : new long[] {BIRTH, BIRTH + 2}) {
@@ -271,7 +274,7 @@ class TermFenceTest {
     }
 
     @Test
-    void G5_nothingAppliesToATransactionOfAnotherIncarnation() {
+    void G5_rejectsRecordsOfAnotherGroupIncarnationAsExpired() {
         TransactionId other = Births.bornElsewhere(BIRTH, 0);
         for (LogRecord record : new LogRecord[] {
             decide(other, A),
@@ -281,8 +284,8 @@ class TermFenceTest {
             adopt(other),
             onePhaseResult(other, Outcome.COMMITTED),
             acknowledged(other, "a"),
-            GroupScript.heuristic(other, "a"),
-            GroupScript.resolved(other, "a")
+            GroupFixtures.heuristic(other, "a"),
+            GroupFixtures.resolved(other, "a")
         }) {
             assertThat(apply(record, BIRTH)).as("%s", record).isEqualTo(Known.EXPIRED);
         }
@@ -291,7 +294,7 @@ class TermFenceTest {
     }
 
     @Test
-    void lastTermIsTheTermOfTheLastEntry_evenOfOneThatDidNotApply() {
+    void lastTermAdvancesEvenForARejectedRecordAndNeverDecreases() {
         apply(decide(T, A), BIRTH + 4);
         assertThat(state.lastTerm()).isEqualTo(BIRTH + 4);
         state.advance(BIRTH + 6);

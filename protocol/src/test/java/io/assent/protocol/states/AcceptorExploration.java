@@ -22,8 +22,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Everything that an acceptor may be asked about a transaction of one participant, in every order, whether or not others
- * would ask it: an acceptor judges each request by what it holds.
+ * Explores an acceptor's transitions for a transaction with one participant. It sends all requests in every order, even
+ * orders that no leader produces, because an acceptor decides from its own state alone.
  */
 final class AcceptorExploration extends Exploration<AcceptorWorld> {
 
@@ -33,7 +33,7 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
     private static final Horizon BELOW = new Horizon(5, 2);
     private static final Horizon ABOVE = new Horizon(5, 4);
 
-    /** As many as it may compare: accepted, promised, sealed and asked for. */
+    /** One ballot for each value that an acceptor compares: accepted, promised, sealed and requested. */
     private static final List<Ballot> BALLOTS =
             LongStream.rangeClosed(3, 6).mapToObj(Ballot::new).toList();
 
@@ -50,10 +50,10 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
     }
 
     @Override
-    protected void leave(AcceptorWorld world) {
+    protected void expand(AcceptorWorld world) {
         Acceptor live = world.live(new Acceptor(SELF, Births.GROUP), ID);
         AcceptorRequest votes = new AcceptorRequest.VoteBundle(ID, J, List.of("a"));
-        took(AcceptorWords.arrow(live, ID, votes, live.on(EARLIER_STORAGE, votes)));
+        addTransition(AcceptorLabels.transition(live, ID, votes, live.on(EARLIER_STORAGE, votes)));
         ask(world, live, votes);
         if (world.kept() != null) {
             ask(world, live, new AcceptorRequest.VoteBundle(ID, OTHER_J, List.of("b")));
@@ -65,7 +65,7 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
         ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, ABOVE));
         // The floor of a later leader, which also removes the bit that marks the transaction as LEARNED.
         ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, Horizon.endOf(ID.birthTerm())));
-        // What was born before it is sealed as high as others may seal.
+        // Seal only the earlier transactions, with the highest ballot.
         ask(world, live, seal(BELOW, BALLOTS.get(BALLOTS.size() - 1)));
     }
 
@@ -84,8 +84,8 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
 
     private void ask(AcceptorWorld world, Acceptor live, AcceptorRequest request) {
         Acceptor.Step step = live.on(SELF, request);
-        if (AcceptorWords.isAbout(request, ID)) {
-            took(AcceptorWords.arrow(live, ID, request, step));
+        if (AcceptorLabels.isAbout(request, ID)) {
+            addTransition(AcceptorLabels.transition(live, ID, request, step));
         }
         if (live.isForgotten(ID)
                 && request instanceof AcceptorRequest.OfTransaction

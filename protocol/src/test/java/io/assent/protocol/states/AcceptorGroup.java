@@ -27,27 +27,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two acceptors of a transaction, both of which are a majority, with one ballot of another proposer. They are the
- * real ones, so that no leader hears what is not true.
+ * The explored state of two acceptors and one competing proposer. A majority needs both acceptors. They run the
+ * production code, so the leader receives only replies that can really occur.
  *
- * @param registered J, once somebody may be prepared
- * @param acceptors what each of them holds, and has held
- * @param rival how far the ballot of another replica is
- * @param forgotten whether a later leader has forgotten the transaction
- * @param simple whether only what differs elsewhere is tried: no other proposer, and no second ballot
+ * @param registered the member set J, once a participant may have prepared
+ * @param acceptors the state and history of each acceptor
+ * @param rival the progress of the competing proposer's ballot
+ * @param forgotten whether a later leader has expired the transaction
+ * @param simple whether to omit the competing proposer and second ballots, which other worlds cover
  */
 record AcceptorGroup(
-        @Nullable Registered registered, List<One> acceptors, Rival rival, boolean forgotten, boolean simple) {
+        @Nullable Registered registered, List<AcceptorHistory> acceptors, Rival rival, boolean forgotten, boolean simple) {
 
     static final AcceptorList LIST = new AcceptorList(List.of(
             new AcceptorList.Entry(new AcceptorId("n1", 1), "http://n1"),
             new AcceptorList.Entry(new AcceptorId("n2", 2), "http://n2")));
     static final AcceptorId SELF = id(0);
 
-    /** A protocol without acceptors, or nothing of what they say matters, and nothing was asked of them. */
+    /** Used if the protocol has no acceptors, or if they have received no request and cannot affect the outcome. */
     static final AcceptorGroup NOT_ASKED = new AcceptorGroup(null, List.of(), Rival.NONE, false, true);
 
-    /** What they say does not matter any more. */
+    /** Used once replies can no longer affect the outcome. */
     static final AcceptorGroup DONE = new AcceptorGroup(null, List.of(), Rival.NONE, true, true);
 
     private static final Ballot RIVAL = Ballot.of(LIST, 1, id(1));
@@ -57,28 +57,28 @@ record AcceptorGroup(
     }
 
     /**
-     * An acceptor.
+     * The state and history of one acceptor.
      *
-     * @param voted whose votes it has accepted at ballot 0
-     * @param accepted which of the leader's own proposals it has accepted
-     * @param heard of which of these the leader has heard
+     * @param voted the participants whose votes it has accepted at ballot 0
+     * @param accepted the leader's proposals that it has accepted
+     * @param heard the ballots whose acceptance has reached the leader
      */
-    record One(
+    record AcceptorHistory(
             AcceptorState state,
             SortedSet<String> voted,
             SortedMap<Ballot, Proposal> accepted,
             SortedSet<Ballot> heard) {
 
-        static One unknown(TransactionId id) {
-            return new One(
+        static AcceptorHistory unknown(TransactionId id) {
+            return new AcceptorHistory(
                     AcceptorState.unknown(id),
                     Collections.emptySortedSet(),
                     Collections.emptySortedMap(),
                     Collections.emptySortedSet());
         }
 
-        /** After a request that it has answered so. */
-        One after(AcceptorRequest.OfTransaction request, AcceptorState.Step step, boolean own) {
+        /** Returns this acceptor after it has handled a request. */
+        AcceptorHistory after(AcceptorRequest.OfTransaction request, AcceptorState.Step step, boolean own) {
             SortedSet<String> votes = new TreeSet<>(voted);
             SortedMap<Ballot, Proposal> proposals = new TreeMap<>(accepted);
             if (step.reply() instanceof AcceptorReply.VotesAccepted taken) {
@@ -87,13 +87,13 @@ record AcceptorGroup(
             if (own && step.reply() instanceof AcceptorReply.Phase2b && request instanceof AcceptorRequest.Phase2a r) {
                 proposals.put(r.ballot(), r.proposal());
             }
-            return new One(step.next(), votes, proposals, heard);
+            return new AcceptorHistory(step.next(), votes, proposals, heard);
         }
 
-        One heard(Ballot ballot) {
+        AcceptorHistory heard(Ballot ballot) {
             SortedSet<Ballot> all = new TreeSet<>(heard);
             all.add(ballot);
-            return new One(state, voted, accepted, all);
+            return new AcceptorHistory(state, voted, accepted, all);
         }
     }
 
@@ -123,10 +123,10 @@ record AcceptorGroup(
     }
 
     static AcceptorGroup unknown(TransactionId id, boolean simple) {
-        return new AcceptorGroup(null, List.of(One.unknown(id), One.unknown(id)), Rival.NONE, false, simple);
+        return new AcceptorGroup(null, List.of(AcceptorHistory.unknown(id), AcceptorHistory.unknown(id)), Rival.NONE, false, simple);
     }
 
-    /** These are J; it is not changed later. */
+    /** Fixes the member set J, unless it is already fixed. */
     AcceptorGroup frozen(List<Member> members) {
         Registered j = new Registered(members.stream()
                 .map(m -> new RegistrarValue.Address(m.participant(), m.endpoint()))
@@ -137,12 +137,12 @@ record AcceptorGroup(
                 : new AcceptorGroup(j, acceptors, rival, forgotten, simple || !ofA);
     }
 
-    AcceptorGroup with(int index, One one) {
+    AcceptorGroup with(int index, AcceptorHistory one) {
         return with(index, one, rival);
     }
 
-    private AcceptorGroup with(int index, One one, Rival other) {
-        List<One> all = new ArrayList<>(acceptors);
+    private AcceptorGroup with(int index, AcceptorHistory one, Rival other) {
+        List<AcceptorHistory> all = new ArrayList<>(acceptors);
         all.set(index, one);
         return new AcceptorGroup(registered, all, other, forgotten, simple);
     }
@@ -151,14 +151,14 @@ record AcceptorGroup(
         return acceptors.stream().anyMatch(one -> one.voted().contains(participant));
     }
 
-    /** Whether no acceptor has heard of the transaction. */
+    /** Returns whether the transaction is unknown to all acceptors. */
     boolean isUnheard() {
         return acceptors.stream()
                 .allMatch(one ->
                         one.state().equals(AcceptorState.unknown(one.state().transaction())));
     }
 
-    /** What the other proposer has got chosen, and may have told its log; null when it has not. */
+    /** Returns the outcome chosen in the competing ballot, or null if there is none yet. */
     @Nullable
     Outcome chosenByRival() {
         Tally tally = Tally.of(LIST);
@@ -168,7 +168,7 @@ record AcceptorGroup(
         return tally.outcome();
     }
 
-    /** All that the leader has heard: what is known of ballot 0 is told by its role. */
+    /** Counts the acceptances that the leader has received. {@code votes} holds those of ballot 0. */
     Tally heard(TransactionId id, SortedMap<AcceptorId, List<String>> votes) {
         Tally tally = Tally.of(LIST);
         Registered j = registered;
@@ -178,7 +178,7 @@ record AcceptorGroup(
             }
         }
         for (int i = 0; i < acceptors.size(); i++) {
-            One one = acceptors.get(i);
+            AcceptorHistory one = acceptors.get(i);
             for (Ballot ballot : one.heard()) {
                 tally = tally.with(
                         id(i), ballot, Objects.requireNonNull(one.accepted().get(ballot)));
@@ -187,15 +187,15 @@ record AcceptorGroup(
         return tally;
     }
 
-    // What others do.
+    // Steps of other processes
 
-    /** Participants bring their votes, another replica tries its ballot, and what it has finished is forgotten. */
+    /** Returns the states after a direct vote, a step of the competing proposer, or the transaction's expiry. */
     Stream<AcceptorGroup> elsewhere(List<String> mayVote) {
         Stream<AcceptorGroup> votes = IntStream.range(0, acceptors.size())
                 .boxed()
                 .flatMap(i -> mayVote.stream().map(participant -> votes(i, participant)));
         Stream<AcceptorGroup> ballots =
-                simple ? Stream.of() : IntStream.range(0, acceptors.size()).mapToObj(this::rivalGoesOn);
+                simple ? Stream.of() : IntStream.range(0, acceptors.size()).mapToObj(this::advanceRival);
         boolean over = !acceptors.isEmpty() && (isUnheard() || chosenByRival() != null);
         Stream<AcceptorGroup> forgets = over ? Stream.of(forgets()) : Stream.of();
         return Stream.of(votes, ballots, forgets).flatMap(all -> all);
@@ -210,17 +210,17 @@ record AcceptorGroup(
         if (j == null || forgotten || !j.contains(participant)) {
             return this;
         }
-        One one = acceptors.get(index);
+        AcceptorHistory one = acceptors.get(index);
         AcceptorRequest.OfTransaction vote =
                 new AcceptorRequest.VoteBundle(one.state().transaction(), j, List.of(participant));
         return with(index, one.after(vote, one.state().on(vote), false));
     }
 
-    private AcceptorGroup rivalGoesOn(int index) {
+    private AcceptorGroup advanceRival(int index) {
         if (forgotten) {
             return this;
         }
-        One one = acceptors.get(index);
+        AcceptorHistory one = acceptors.get(index);
         TransactionId transaction = one.state().transaction();
         Proposal proposal = rival.proposal();
         AcceptorRequest.OfTransaction request = proposal == null

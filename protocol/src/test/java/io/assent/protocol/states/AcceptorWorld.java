@@ -8,9 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An acceptor as a value: what it is with one transaction alone.
+ * An immutable copy of an acceptor's state for one transaction.
  *
- * @param kept all that it holds of the transaction, or null
+ * @param kept its record of the transaction, or null
  * @param group its seals and horizons
  */
 record AcceptorWorld(AcceptorRecord.@Nullable OfTransaction kept, List<AcceptorRecord> group) {
@@ -23,7 +23,7 @@ record AcceptorWorld(AcceptorRecord.@Nullable OfTransaction kept, List<AcceptorR
         return new AcceptorWorld(acceptor.kept(id), acceptor.groupRecords());
     }
 
-    /** The acceptor that these records add up to, which steps alone. */
+    /** Builds an independent acceptor from these records. */
     Acceptor live(Acceptor like, TransactionId id) {
         Acceptor acceptor = new Acceptor(like.self(), id.group());
         group.forEach(acceptor::apply);

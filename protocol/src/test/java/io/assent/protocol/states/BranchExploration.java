@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that can happen to a branch with at most two calls, whatever its database held before. */
+/** Explores the transitions of a participant's branch, starting from each possible state of its database. */
 final class BranchExploration extends Exploration<BranchWorld> {
 
     private static final String SELF = "a";
@@ -45,24 +45,24 @@ final class BranchExploration extends Exploration<BranchWorld> {
     protected void start() {
         for (boolean below : new boolean[] {false, true}) {
             ParticipantBranch branch = ParticipantBranch.unknown(id, SELF, below);
-            reach(new BranchWorld(branch, null, Resource.EMPTY, Verdict.OPEN));
-            reach(new BranchWorld(branch, null, Resource.PREPARED, Verdict.OPEN));
-            reach(new BranchWorld(branch, null, Resource.COMMITTED, Verdict.COMMIT));
-            reach(new BranchWorld(branch, null, Resource.ABORTED, Verdict.ABORT));
-            reach(new BranchWorld(branch, null, Resource.FORGOTTEN, Verdict.COMMIT));
-            reach(new BranchWorld(branch, null, Resource.FORGOTTEN, Verdict.ABORT));
+            reach(new BranchWorld(branch, null, DatabaseState.EMPTY, Verdict.OPEN));
+            reach(new BranchWorld(branch, null, DatabaseState.PREPARED, Verdict.OPEN));
+            reach(new BranchWorld(branch, null, DatabaseState.COMMITTED, Verdict.COMMIT));
+            reach(new BranchWorld(branch, null, DatabaseState.ABORTED, Verdict.ABORT));
+            reach(new BranchWorld(branch, null, DatabaseState.FORGOTTEN, Verdict.COMMIT));
+            reach(new BranchWorld(branch, null, DatabaseState.FORGOTTEN, Verdict.ABORT));
         }
     }
 
     @Override
-    protected void leave(BranchWorld world) {
+    protected void expand(BranchWorld world) {
         world.decisions().forEach(verdict -> reach(world.decided(verdict)));
         world.resource()
                 .elsewhere(protocol == Protocol.THREE_PHASE, world.verdict())
                 .forEach(now -> reach(world.with(now)));
-        messages().forEach(message -> told(world, world.verdictOf(message), new BranchEvent.MessageReceived(message)));
-        happen(world, new BranchEvent.DeadlinePassed());
-        happen(world, new BranchEvent.HorizonPassed());
+        messages().forEach(message -> fireIfPossible(world, world.verdictOf(message), new BranchEvent.MessageReceived(message)));
+        fire(world, new BranchEvent.DeadlinePassed());
+        fire(world, new BranchEvent.HorizonPassed());
         if (world.busy() != null) {
             ended(world, world.busy());
             return;
@@ -70,28 +70,28 @@ final class BranchExploration extends Exploration<BranchWorld> {
         learned(world);
         Work work = world.branch().work();
         if (work != null && work.running()) {
-            happen(world, new BranchEvent.UnitEnded(true));
-            happen(world, new BranchEvent.UnitEnded(false));
+            fire(world, new BranchEvent.UnitEnded(true));
+            fire(world, new BranchEvent.UnitEnded(false));
         } else {
             boolean more = work == null || work.calls() < MOST_CALLS;
-            work(more).forEach(event -> happen(world, event));
+            work(more).forEach(event -> fire(world, event));
         }
     }
 
-    /** What is not true is not said. */
-    private void told(BranchWorld world, @Nullable Verdict verdict, BranchEvent event) {
+    /** Delivers the event unless it contradicts the coordinators' decision, in which case the verdict is null. */
+    private void fireIfPossible(BranchWorld world, @Nullable Verdict verdict, BranchEvent event) {
         if (verdict != null) {
-            happen(world.decided(verdict), event);
+            fire(world.decided(verdict), event);
         }
     }
 
-    private void happen(BranchWorld world, BranchEvent event) {
+    private void fire(BranchWorld world, BranchEvent event) {
         BranchStep step = world.branch().on(event);
-        took(BranchWords.arrow(world.branch(), event, step));
+        addTransition(BranchLabels.transition(world.branch(), event, step));
         reach(world.after(step));
     }
 
-    // What comes from outside.
+    // External events
 
     private Stream<Message> messages() {
         return Stream.concat(
@@ -124,24 +124,24 @@ final class BranchExploration extends Exploration<BranchWorld> {
     private void learned(BranchWorld world) {
         Verdict committed = world.verdictOf(Outcome.COMMITTED);
         Verdict aborted = world.verdictOf(Outcome.ABORTED);
-        told(world, committed, new BranchEvent.OutcomeLearned(LookupOutcome.COMMITTED));
-        told(world, aborted, new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
-        happen(world, new BranchEvent.OutcomeLearned(LookupOutcome.PENDING));
+        fireIfPossible(world, committed, new BranchEvent.OutcomeLearned(LookupOutcome.COMMITTED));
+        fireIfPossible(world, aborted, new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
+        fire(world, new BranchEvent.OutcomeLearned(LookupOutcome.PENDING));
         if (world.branch().belowHorizon() || world.resource().forgotten()) {
-            happen(world, new BranchEvent.OutcomeLearned(LookupOutcome.EXPIRED));
+            fire(world, new BranchEvent.OutcomeLearned(LookupOutcome.EXPIRED));
         }
-        happen(world, new BranchEvent.VoteRequested());
-        happen(world, new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN));
-        happen(world, new BranchEvent.FoundPrepared(null, null));
-        happen(world, new BranchEvent.OutcomeNotLearned(true));
-        happen(world, new BranchEvent.OutcomeNotLearned(false));
+        fire(world, new BranchEvent.VoteRequested());
+        fire(world, new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN));
+        fire(world, new BranchEvent.FoundPrepared(null, null));
+        fire(world, new BranchEvent.OutcomeNotLearned(true));
+        fire(world, new BranchEvent.OutcomeNotLearned(false));
         if (protocol == Protocol.THREE_PHASE) {
-            happen(world, new BranchEvent.PreCommitTimedOut());
-            told(world, committed, peer(BranchState.COMMITTED));
-            told(world, committed, peer(BranchState.PRE_COMMITTED));
-            told(world, aborted, peer(BranchState.ABORTED));
+            fire(world, new BranchEvent.PreCommitTimedOut());
+            fireIfPossible(world, committed, peer(BranchState.COMMITTED));
+            fireIfPossible(world, committed, peer(BranchState.PRE_COMMITTED));
+            fireIfPossible(world, aborted, peer(BranchState.ABORTED));
             Stream.of(BranchState.NOT_VOTED, BranchState.PREPARED, BranchState.UNKNOWN)
-                    .forEach(state -> happen(world, peer(state)));
+                    .forEach(state -> fire(world, peer(state)));
         }
     }
 
@@ -156,10 +156,10 @@ final class BranchExploration extends Exploration<BranchWorld> {
                 new BranchEvent.WorkRequested("other", newCall, true));
     }
 
-    // What the database does.
+    // Results of database operations
 
     private void ended(BranchWorld world, BranchAction.Reporting action) {
-        Resource r = world.resource();
+        DatabaseState r = world.resource();
         Consumer<BranchEvent> certain = event -> report(world, event, r);
         switch (action) {
             case BranchAction.BeginWork a -> begun(world, a.insertRow());
@@ -189,7 +189,7 @@ final class BranchExploration extends Exploration<BranchWorld> {
                 report(world, new BranchEvent.RollbackEnded(), r.rollsBack());
                 report(world, new BranchEvent.RollbackEnded(), r.closed());
             }
-            case BranchAction.WriteTombstone a -> buried(world);
+            case BranchAction.WriteTombstone a -> tombstoneResults(world);
             case BranchAction.WriteKnown a -> {
                 report(world, new BranchEvent.KnownWritten(true), r.learns());
                 report(world, new BranchEvent.KnownWritten(false), r.learns());
@@ -203,7 +203,7 @@ final class BranchExploration extends Exploration<BranchWorld> {
     }
 
     private void begun(BranchWorld world, boolean insertRow) {
-        Resource r = world.resource();
+        DatabaseState r = world.resource();
         report(world, new BranchEvent.WorkNotBegun(Obstacle.FAILED), r);
         if (!insertRow || r.isBlank()) {
             report(world, new BranchEvent.WorkBegan(TOKEN, 0), r.opened(insertRow));
@@ -218,22 +218,22 @@ final class BranchExploration extends Exploration<BranchWorld> {
         }
     }
 
-    private void buried(BranchWorld world) {
-        Resource r = world.resource();
+    private void tombstoneResults(BranchWorld world) {
+        DatabaseState r = world.resource();
         report(world, new BranchEvent.TombstoneEnded(TombstoneResult.UNKNOWN), r);
         if (r.row()) {
             report(world, new BranchEvent.TombstoneEnded(TombstoneResult.COMMITTED), r);
         } else if (r.prepared() || r.key()) {
             report(world, new BranchEvent.TombstoneEnded(TombstoneResult.KEY_HELD), r);
         } else if (!r.forgotten()) {
-            // Where it does not stand yet, another instance may hold the key.
+            // Until the tombstone exists, another instance may hold the key.
             report(world, new BranchEvent.TombstoneEnded(TombstoneResult.KEY_HELD), r);
-            report(world, new BranchEvent.TombstoneEnded(TombstoneResult.UNKNOWN), r.buries());
-            report(world, new BranchEvent.TombstoneEnded(TombstoneResult.STANDS), r.buries());
+            report(world, new BranchEvent.TombstoneEnded(TombstoneResult.UNKNOWN), r.withTombstone());
+            report(world, new BranchEvent.TombstoneEnded(TombstoneResult.STANDS), r.withTombstone());
         }
     }
 
-    private void report(BranchWorld world, BranchEvent event, Resource now) {
-        happen(world.idle(now), event);
+    private void report(BranchWorld world, BranchEvent event, DatabaseState now) {
+        fire(world.idle(now), event);
     }
 }

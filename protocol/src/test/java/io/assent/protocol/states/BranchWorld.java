@@ -9,24 +9,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One branch at one instance, and all that can happen to it.
+ * The explored state of one branch and its environment.
  *
- * @param branch what the instance knows
- * @param busy the action whose end is not reported yet, or null
- * @param resource the database
- * @param verdict what the coordinators have decided
+ * @param branch the state in the participant instance's memory
+ * @param busy the action in progress, or null
+ * @param resource the state of the database
+ * @param verdict the coordinators' decision
  */
 record BranchWorld(
-        ParticipantBranch branch, BranchAction.@Nullable Reporting busy, Resource resource, Verdict verdict) {
+        ParticipantBranch branch, BranchAction.@Nullable Reporting busy, DatabaseState resource, Verdict verdict) {
 
-    /** What the coordinators have decided: only what is true is said to a branch. */
+    /** The coordinators' decision. A branch receives only messages that are consistent with it. */
     enum Verdict {
-        /** Nothing yet. */
+        /** Undecided. */
         OPEN,
         COMMIT,
         ABORT,
-        /** The branch itself decides, and what it did is the outcome (COMMIT_ONE_PHASE). */
-        LEFT_TO_IT
+        /** The branch decides the outcome (COMMIT_ONE_PHASE). */
+        DELEGATED
     }
 
     static final String WHY = "why";
@@ -36,14 +36,14 @@ record BranchWorld(
         for (BranchAction action : step.actions()) {
             last = action instanceof BranchAction.Reporting reporting ? reporting : last;
         }
-        return new BranchWorld(plain(step.next()), last == null ? busy : last, resource, verdict);
+        return new BranchWorld(normalize(step.next()), last == null ? busy : last, resource, verdict);
     }
 
-    BranchWorld idle(Resource now) {
+    BranchWorld idle(DatabaseState now) {
         return new BranchWorld(branch, null, now, verdict);
     }
 
-    BranchWorld with(Resource now) {
+    BranchWorld with(DatabaseState now) {
         return new BranchWorld(branch, busy, now, verdict);
     }
 
@@ -51,7 +51,7 @@ record BranchWorld(
         return new BranchWorld(branch, busy, resource, now);
     }
 
-    /** Commit is decided only where every member has voted YES, and so is, or was, prepared. */
+    /** Returns whether a commit decision is possible, which requires that the branch has prepared. */
     boolean mayCommit() {
         return verdict == Verdict.COMMIT || verdict == Verdict.OPEN && (resource.prepared() || resource.row());
     }
@@ -60,12 +60,12 @@ record BranchWorld(
         return verdict == Verdict.ABORT || verdict == Verdict.OPEN && !resource.row();
     }
 
-    /** What the coordinators may decide now. */
+    /** Returns the decisions that are possible now. */
     Stream<Verdict> decisions() {
         return Stream.of(Verdict.COMMIT, Verdict.ABORT).filter(now -> now == Verdict.COMMIT ? mayCommit() : mayAbort());
     }
 
-    /** Whether this message may be on its way; what it says is decided then. */
+    /** Returns the decision that a message implies, or null if the message is impossible in this state. */
     @Nullable
     Verdict verdictOf(Message message) {
         return switch (message) {
@@ -73,17 +73,17 @@ record BranchWorld(
             case Message.PreCommit m -> mayCommit() ? Verdict.COMMIT : null;
             case Message.Commit m -> names(m) ? mayCommit() ? Verdict.COMMIT : null : mayAbort() ? Verdict.ABORT : null;
             case Message.CommitOnePhase m ->
-                verdict == Verdict.OPEN || verdict == Verdict.LEFT_TO_IT ? Verdict.LEFT_TO_IT : null;
+                verdict == Verdict.OPEN || verdict == Verdict.DELEGATED ? Verdict.DELEGATED : null;
             case Message.Abort m -> mayAbort() ? Verdict.ABORT : null;
             case Message.Inquire m -> verdict;
         };
     }
 
-    /** Whether this outcome may be told; it stands then. */
+    /** Returns the decision that a reported outcome implies, or null if the outcome is impossible in this state. */
     @Nullable
     Verdict verdictOf(Outcome outcome) {
         boolean committed = outcome == Outcome.COMMITTED;
-        if (verdict == Verdict.LEFT_TO_IT) {
+        if (verdict == Verdict.DELEGATED) {
             return (committed ? resource.row() : resource.tombstone()) ? verdict : null;
         }
         return committed ? mayCommit() ? Verdict.COMMIT : null : mayAbort() ? Verdict.ABORT : null;
@@ -93,8 +93,8 @@ record BranchWorld(
         return commit.members().stream().anyMatch(m -> m.participant().equals(branch.participant()));
     }
 
-    /** The words for people make no difference. */
-    private static ParticipantBranch plain(ParticipantBranch b) {
+    /** Replaces the explanation with a constant, because its text does not affect transitions. */
+    private static ParticipantBranch normalize(ParticipantBranch b) {
         return new ParticipantBranch(
                 b.transaction(),
                 b.participant(),

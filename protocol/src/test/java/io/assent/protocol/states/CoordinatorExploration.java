@@ -41,7 +41,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that can happen to a leader with a transaction of at most two members, and one later leader. */
+/** Explores a leader's transitions for a transaction with at most two members and one later leader. */
 final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
 
     private static final long BIRTH_TERM = 5;
@@ -57,11 +57,11 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     private final Member reader;
 
     /**
-     * Where a later leader begins.
+     * The starting point of a later leader.
      *
-     * @param log what it finds
-     * @param term of the leader before it
-     * @param learned what it may learn from acceptors, when the log knows nothing
+     * @param log a snapshot of the replicated state
+     * @param term the previous leader's term
+     * @param learned the records that it can derive from the acceptors if the log lacks the transaction
      */
     private record Later(String log, long term, List<LogRecord> learned) {}
 
@@ -73,7 +73,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         reader = b.withVote(Vote.READ_ONLY);
     }
 
-    // Where it begins.
+    // Initial states
 
     @Override
     protected void start() {
@@ -114,7 +114,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         }
     }
 
-    /** What acceptors keep needs no intent in the log. */
+    /** Returns the intent log modes to explore. Paxos Commit needs none, because acceptors persist the votes. */
     private IntentLog[] intents() {
         return protocol == Protocol.PAXOS_COMMIT ? new IntentLog[] {IntentLog.OFF} : IntentLog.values();
     }
@@ -128,7 +128,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         return state;
     }
 
-    /** The key was taken when the record of the begin was applied for the first time, and is free again. */
+    /** Returns a state in which the begin was rejected for a used key, and that key has since expired. */
     private GroupState refusedAndFree() {
         GroupState log = founded(SlotRange.SLOTS - 1);
         TransactionId first = Births.born(BIRTH_TERM, 0);
@@ -139,7 +139,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         return log;
     }
 
-    /** The horizon is above what has just begun. */
+    /** Returns a state whose horizon already covers the new transaction. */
     private GroupState forgotten() {
         GroupState log = founded(SlotRange.SLOTS - 1);
         log.apply(new LogRecord.Forgotten(Horizon.of(id), new BirthMark(0, Horizon.of(id))), BIRTH_TERM);
@@ -171,7 +171,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
             case THREE_PHASE -> ThreePhaseCoordinator.begin(origin);
             case PAXOS_COMMIT -> PaxosCommitCoordinator.begin(origin, PLACE);
         };
-        took(CoordinatorWords.begun(first));
+        addTransition(CoordinatorLabels.begun(first));
         reach(CoordinatorWorld.of(log, first, protocol == Protocol.PAXOS_COMMIT ? acceptors : AcceptorGroup.NOT_ASKED));
     }
 
@@ -188,58 +188,58 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
             case THREE_PHASE -> ThreePhaseCoordinator.takeOver(found, origin);
             case PAXOS_COMMIT -> PaxosCommitCoordinator.takeOver(found, origin, PLACE);
         };
-        took(CoordinatorWords.tookOver(found, first));
+        addTransition(CoordinatorLabels.tookOver(found, first));
         CoordinatorWorld world = CoordinatorWorld.of(log, first, AcceptorGroup.NOT_ASKED);
         if (first.next().settled()) {
-            // A request may be why it is taken over, and is answered by what is over already.
+            // A request can trigger the takeover, so even a settled role has to respond to it.
             requests(world)
-                    .forEach(event -> took(CoordinatorWords.arrow(
+                    .forEach(event -> addTransition(CoordinatorLabels.transition(
                             world.role(), event, world.role().on(event, NOW))));
         } else {
             reach(world);
         }
     }
 
-    /** A later leader finds out what became of a transaction whose votes may be on their way still. */
+    /** Starts from a later leader that recovers a transaction whose votes may still be in flight. */
     private void recover() {
         GroupState log = founded(SlotRange.SLOTS - 1);
         log.advance(BIRTH_TERM + 1);
         Step first = PaxosCommitCoordinator.recover(origin(BIRTH_TERM + 1, IntentLog.PREPARE, null), PLACE);
-        took(CoordinatorWords.recovers(first));
+        addTransition(CoordinatorLabels.recovers(first));
         for (List<Member> members : List.of(List.of(a), List.of(a, b))) {
             reach(CoordinatorWorld.of(
                     log, first, AcceptorGroup.unknown(id, false).frozen(members)));
         }
-        // It has aborted the transaction before, and has told so long enough; what it has learned is on its way still.
+        // The leader has already aborted the transaction and stopped sending ABORT, but LEARNED is still in flight.
         LogRecord.OfTransaction learned = new LogRecord.Learned(id, List.of(), Outcome.ABORTED, NOW);
-        AcceptorGroup aborted = AcceptorAnswers.aborted(AcceptorGroup.unknown(id, false));
+        AcceptorGroup aborted = PossibleAcceptorReplies.aborted(AcceptorGroup.unknown(id, false));
         reach(CoordinatorWorld.of(log, first, aborted).handedOver(learned));
     }
 
-    // What can happen.
+    // Events
 
     @Override
-    protected void leave(CoordinatorWorld world) {
+    protected void expand(CoordinatorWorld world) {
         if (world.role().phase() == Phase.DEPOSED) {
-            // It is out of office, and hears only what becomes of its last records.
+            // A deposed leader receives only the results of its last records.
             world.handedOver().forEach(record -> apply(world, record, world.term() + 1));
             return;
         }
         CoordinatorRole live = world.live();
-        Stream.of(requests(world), replies(world), looks(world))
+        Stream.of(requests(world), replies(world), statusReads(world))
                 .flatMap(events -> events)
-                .forEach(event -> happen(world, live, event));
+                .forEach(event -> fire(world, live, event));
         if (world.role().timer() != Timer.NONE) {
-            happen(world, live, new CoordinatorEvent.TimerFired());
+            fire(world, live, new CoordinatorEvent.TimerFired());
         }
         for (LogRecord.OfTransaction record : world.handedOver()) {
             apply(world, record, world.term());
             apply(world, record, world.term() + 1);
             reach(applied(world, record));
         }
-        new AcceptorAnswers(world).all().forEach(answer -> {
+        new PossibleAcceptorReplies(world).all().forEach(answer -> {
             reach(world.with(answer.unheard()));
-            happen(world.with(answer.acceptors()), live, answer.event());
+            fire(world.with(answer.acceptors()), live, answer.event());
         });
         world.acceptors().elsewhere(world.mayVote()).forEach(now -> reach(world.with(now)));
         if (live instanceof PaxosCommitCoordinator role) {
@@ -247,23 +247,23 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         }
     }
 
-    /** A seal may come at any time; what follows from its ballot is tried where it is not as that of any second one. */
+    /** Applies a seal, which can occur at any time. Explores further only if it differs from a second ballot. */
     private void underSeal(CoordinatorWorld world, PaxosCommitCoordinator role) {
-        Step step = role.underSeal(AcceptorAnswers.OF_SEAL);
-        took(CoordinatorWords.underSeal(role, step));
+        Step step = role.underSeal(PossibleAcceptorReplies.OF_SEAL);
+        addTransition(CoordinatorLabels.underSeal(role, step));
         boolean tries = !step.next().pendingRequests().equals(role.pendingRequests());
         if (tries && !world.acceptors().simple() && world.term() > BIRTH_TERM) {
             reach(world.with(step));
         }
     }
 
-    private void happen(CoordinatorWorld world, CoordinatorEvent event) {
-        happen(world, world.live(), event);
+    private void fire(CoordinatorWorld world, CoordinatorEvent event) {
+        fire(world, world.live(), event);
     }
 
-    private void happen(CoordinatorWorld world, CoordinatorRole live, CoordinatorEvent event) {
+    private void fire(CoordinatorWorld world, CoordinatorRole live, CoordinatorEvent event) {
         Step step = live.on(event, NOW);
-        took(CoordinatorWords.arrow(world.role(), event, step));
+        addTransition(CoordinatorLabels.transition(world.role(), event, step));
         boolean stays = step.next().equals(live)
                 && step.append().isEmpty()
                 && step.send().isEmpty();
@@ -275,7 +275,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     }
 
     private Stream<CoordinatorEvent> requests(CoordinatorWorld world) {
-        if (protocol == Protocol.PAXOS_COMMIT && !isTold(world)) {
+        if (protocol == Protocol.PAXOS_COMMIT && !initiatorKnowsId(world)) {
             return Stream.of();
         }
         Member elsewhere = new Member("a", "http://elsewhere", null, List.of(protocol), false, null, null, null);
@@ -302,7 +302,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
                 : Stream.concat(told, Stream.of(new CoordinatorEvent.Enlisted(elsewhere), commit(elsewhere)));
     }
 
-    /** What an operator tells; he may repeat it, and what is on its way already changes nothing a second time. */
+    /** Returns an operator's possible resolutions. A duplicate of one that is in flight would change nothing. */
     private static Stream<CoordinatorEvent> resolutions(CoordinatorWorld world) {
         boolean told = world.handedOver().stream().anyMatch(LogRecord.HeuristicResolved.class::isInstance);
         return told
@@ -310,8 +310,8 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
                 : Stream.of(Outcome.values()).map(outcome -> new CoordinatorEvent.Resolved("a", outcome, "operator"));
     }
 
-    /** Whose begin has a key is told its id when the key is its own; the log would stop at a commit before (Q3). */
-    private boolean isTold(CoordinatorWorld world) {
+    /** Returns whether the initiator can know the ID. With an idempotency key, the key must be bound first (Q3). */
+    private boolean initiatorKnowsId(CoordinatorWorld world) {
         String key = world.role().origin().key();
         GroupState.KeyedBegin holder = key == null ? null : world.state().findByKey(key);
         return key == null || holder != null && holder.transaction().equals(id);
@@ -338,7 +338,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
                         new CoordinatorEvent.Replied(abort, new Reply.Acknowledged(id, "stranger"))));
     }
 
-    /** Whatever a participant answers to such a message. */
+    /** Returns every possible reply of a participant to the message. */
     private Stream<Reply> answers(CoordinatorWorld world, Message message) {
         String branch = message.branch();
         Reply expired = new Reply.Expired(id, branch);
@@ -369,38 +369,38 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
 
     // The log.
 
-    /** A record is applied, and its leader does not hear of it: it is handed over again. */
+    /** Applies a record without notifying the leader, which will submit it again. */
     private static CoordinatorWorld applied(CoordinatorWorld world, LogRecord.OfTransaction record) {
         GroupState log = world.state();
         log.apply(record, world.term());
         return world.with(log);
     }
 
-    /** A record is applied in an entry of this term, and its leader hears of it. */
+    /** Applies a record in an entry of the given term, and notifies the leader. */
     private void apply(CoordinatorWorld world, LogRecord.OfTransaction record, long entryTerm) {
         GroupState log = world.state();
         ApplyResult result = log.apply(List.of(record), world.term(), entryTerm).get(0);
-        happen(world.without(record, log), new CoordinatorEvent.Applied(record, result, log.open(id)));
+        fire(world.without(record, log), new CoordinatorEvent.Applied(record, result, log.open(id)));
     }
 
     /**
-     * What the leader may see: its own log, and all that a later leader can make of it. Nothing else shows a later leader
-     * here but that records land in its term, so that the log of the world stays as it is.
+     * Returns every status that the leader can read, including those that a later leader's records produce. Those
+     * records are applied to copies, so the world's own log does not change.
      */
-    private Stream<CoordinatorEvent> looks(CoordinatorWorld world) {
+    private Stream<CoordinatorEvent> statusReads(CoordinatorWorld world) {
         List<LogRecord> learned =
                 protocol == Protocol.PAXOS_COMMIT ? learned(world).toList() : List.of();
-        return seen.computeIfAbsent(new Later(world.log(), world.term(), learned), this::standings).stream()
+        return seen.computeIfAbsent(new Later(world.log(), world.term(), learned), this::statuses).stream()
                 .map(CoordinatorEvent.StatusRead::new);
     }
 
-    private Set<TransactionStatus> standings(Later later) {
+    private Set<TransactionStatus> statuses(Later later) {
         Set<String> logs = new LinkedHashSet<>();
-        Set<TransactionStatus> standings = new LinkedHashSet<>();
+        Set<TransactionStatus> statuses = new LinkedHashSet<>();
         Deque<GroupState> left = new ArrayDeque<>(List.of(Snapshots.read(later.log())));
         while (!left.isEmpty()) {
             GroupState log = left.remove();
-            standings.add(log.read(id));
+            statuses.add(log.read(id));
             later(log, later.learned()).forEach(record -> {
                 GroupState next = Snapshots.copy(log);
                 next.apply(record, later.term() + 1);
@@ -409,10 +409,10 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
                 }
             });
         }
-        return standings;
+        return statuses;
     }
 
-    /** What a later leader writes, who sees what the log says. */
+    /** Returns the records that a later leader can write in the given state. */
     private Stream<LogRecord> later(GroupState log, List<LogRecord> learned) {
         OpenTransaction open = log.open(id);
         if (open == null && protocol == Protocol.PAXOS_COMMIT && log.read(id) instanceof TransactionStatus.Absent) {
@@ -445,7 +445,10 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         return log.marks().isEmpty() ? Stream.of(new LogRecord.Forgotten(birth, new BirthMark(0, birth))) : Stream.of();
     }
 
-    /** What acceptors have chosen, as far as a later leader can know; forgotten is only what nobody has heard of. */
+    /**
+     * Returns the records that a later leader can derive from the acceptors: the chosen outcome, or FORGET if they do
+     * not know the transaction.
+     */
     private Stream<LogRecord> learned(CoordinatorWorld world) {
         AcceptorGroup acceptors = world.acceptors();
         Outcome decided = world.role().outcome();

@@ -28,14 +28,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One leader with one transaction, and all that can happen to it: the replicated state behind it, which is the real one,
- * records that it has handed over, and messages that somebody may still answer.
+ * The explored state of one transaction at its leader, together with the leader's environment.
  *
- * @param role the leader's role
- * @param handedOver records that may still be applied, in any order (rule G4)
- * @param log the replicated state, as a snapshot
- * @param sent what may be answered, each message once
- * @param acceptors what may be answered by acceptors
+ * @param role the leader's state machine
+ * @param handedOver submitted records that may still be applied, in any order (rule G4)
+ * @param log a snapshot of the production replicated state
+ * @param sent the distinct messages that may still receive a reply
+ * @param acceptors the state of the acceptors
  */
 record CoordinatorWorld(
         CoordinatorRole role,
@@ -51,7 +50,7 @@ record CoordinatorWorld(
         return new CoordinatorWorld(first.next(), List.of(), Snapshots.of(log), List.of(), acceptors).with(first);
     }
 
-    /** The role as it steps. What it has counted is told by the acceptors, so that equal worlds are one. */
+    /** Returns the role with its tally rebuilt from the acceptors. Worlds omit the tally so that more are equal. */
     CoordinatorRole live() {
         return role instanceof PaxosCommitCoordinator r
                 ? with(
@@ -68,25 +67,25 @@ record CoordinatorWorld(
         return role.origin().term();
     }
 
-    /** The world after a step of the leader. */
+    /** Returns the world after a step of the leader. */
     CoordinatorWorld with(Step step) {
         return new CoordinatorWorld(
-                plain(step.next()),
+                normalize(step.next()),
                 sorted(Stream.concat(handedOver.stream(), step.append().stream())),
                 log,
-                sorted(Stream.concat(sent.stream(), step.send().stream().map(CoordinatorWorld::plain))
+                sorted(Stream.concat(sent.stream(), step.send().stream().map(CoordinatorWorld::normalize))
                         .distinct()),
                 acceptorsAfter(step.next()));
     }
 
-    /** The world in which a record that was handed over is not on its way any more, and the log is this. */
+    /** Returns a copy with the given state, in which the record is no longer in flight. */
     CoordinatorWorld without(LogRecord.OfTransaction record, GroupState state) {
         List<LogRecord.OfTransaction> rest = new ArrayList<>(handedOver);
         rest.remove(record);
         return new CoordinatorWorld(role, rest, Snapshots.of(state), sent, acceptors);
     }
 
-    /** The world in which this record is on its way as well. */
+    /** Returns a copy in which the record is also in flight. */
     CoordinatorWorld handedOver(LogRecord.OfTransaction record) {
         return new CoordinatorWorld(
                 role, sorted(Stream.concat(handedOver.stream(), Stream.of(record))), log, sent, acceptors);
@@ -100,7 +99,7 @@ record CoordinatorWorld(
         return new CoordinatorWorld(role, handedOver, log, sent, now);
     }
 
-    /** Who may be prepared, because it has not said NO. */
+    /** Returns the members that may have prepared, because they have not voted NO. */
     List<String> mayVote() {
         Registered j = acceptors.registered();
         return j == null
@@ -128,9 +127,9 @@ record CoordinatorWorld(
         return Snapshots.read(log);
     }
 
-    // What makes no difference is left out, so that there are fewer worlds.
+    // These methods drop details that do not affect transitions, to reduce the number of worlds.
 
-    private static Message plain(Message message) {
+    private static Message normalize(Message message) {
         TransactionId id = message.transaction();
         String branch = message.branch();
         long term = message.term();
@@ -144,17 +143,17 @@ record CoordinatorWorld(
         };
     }
 
-    private static CoordinatorRole plain(CoordinatorRole role) {
+    private static CoordinatorRole normalize(CoordinatorRole role) {
         return switch (role) {
             case ThreePhaseCoordinator r ->
                 new ThreePhaseCoordinator(
-                        plain(r.decision()), sorted(r.preCommitted().stream()), r.preCommitTimedOut());
-            case PaxosCommitCoordinator r -> plain(r);
-            default -> plain((TwoPhaseCoordinator) role);
+                        normalize(r.decision()), sorted(r.preCommitted().stream()), r.preCommitTimedOut());
+            case PaxosCommitCoordinator r -> normalize(r);
+            default -> normalize((TwoPhaseCoordinator) role);
         };
     }
 
-    private static PaxosCommitCoordinator plain(PaxosCommitCoordinator r) {
+    private static PaxosCommitCoordinator normalize(PaxosCommitCoordinator r) {
         boolean asks = r.phase() == Phase.PREPARING || r.phase() == Phase.DECIDING;
         SortedMap<AcceptorId, List<String>> votes = new TreeMap<>();
         r.ballots().accepted().forEach((by, of) -> votes.put(by, sorted(of.stream())));
@@ -171,23 +170,23 @@ record CoordinatorWorld(
                 ballots,
                 r.learned(),
                 r.settled(),
-                plain(r.reason()),
+                normalize(r.reason()),
                 r.decidedAt(),
-                plain(r.progress()));
+                normalize(r.progress()));
     }
 
-    private static @Nullable AbortReason plain(@Nullable AbortReason reason) {
+    private static @Nullable AbortReason normalize(@Nullable AbortReason reason) {
         return reason == null ? null : AbortReason.of(AbortReason.Code.OPERATOR);
     }
 
-    private static Acknowledgements plain(Acknowledgements progress) {
+    private static Acknowledgements normalize(Acknowledgements progress) {
         return new Acknowledgements(
                 sorted(progress.acknowledged().stream()),
                 sorted(progress.heuristics().stream()),
                 progress.heuristicsLogged());
     }
 
-    private static TwoPhaseCoordinator plain(TwoPhaseCoordinator r) {
+    private static TwoPhaseCoordinator normalize(TwoPhaseCoordinator r) {
         return new TwoPhaseCoordinator(
                 r.origin(),
                 r.phase(),
@@ -197,9 +196,9 @@ record CoordinatorWorld(
                 r.inquiring(),
                 r.settled(),
                 r.appliedResult(),
-                plain(r.reason()),
+                normalize(r.reason()),
                 r.decidedAt(),
-                plain(r.progress()));
+                normalize(r.progress()));
     }
 
     private static <T> List<T> sorted(Stream<? extends T> all) {

@@ -8,21 +8,21 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Everything that can happen, tried: from every world that is reached, every event that it allows.
+ * Finds all transitions of a state machine by a breadth-first search that applies every possible event.
  *
- * @param <W> a world; equal ones are one
+ * @param <W> a world: the state of the machine and its environment. Equal worlds are explored once.
  */
 abstract class Exploration<W> {
 
     private final Set<W> known = new LinkedHashSet<>();
     private final Deque<W> left = new ArrayDeque<>();
-    private final SortedSet<Arrow> arrows = new TreeSet<>();
+    private final SortedSet<Transition> transitions = new TreeSet<>();
 
-    /** Begins with {@link #reach}. */
+    /** Passes the initial worlds to {@link #reach}. */
     protected abstract void start();
 
-    /** Tells by {@link #reach} and {@link #took} what leads on from a world. */
-    protected abstract void leave(W world);
+    /** Passes a world's successors to {@link #reach}, and the transitions to {@link #addTransition}. */
+    protected abstract void expand(W world);
 
     final void reach(W world) {
         if (known.add(world)) {
@@ -30,16 +30,16 @@ abstract class Exploration<W> {
         }
     }
 
-    final void took(Arrow arrow) {
-        arrows.add(arrow);
+    final void addTransition(Transition transition) {
+        transitions.add(transition);
     }
 
-    /** All transitions that exist. */
-    final SortedSet<Arrow> arrows() {
+    /** Runs the search and returns all transitions. */
+    final SortedSet<Transition> transitions() {
         start();
         while (!left.isEmpty()) {
-            leave(left.remove());
+            expand(left.remove());
         }
-        return arrows;
+        return transitions;
     }
 }

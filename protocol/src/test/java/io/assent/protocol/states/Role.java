@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedSet;
 
-/** A role under a protocol, which has a page. */
+/** The state machines that have a page in {@code docs/internals/states}: one for each role in each protocol. */
 enum Role {
     TWO_PHASE_COORDINATOR(Protocol.TWO_PHASE, "the coordinator under two-phase commit"),
     THREE_PHASE_COORDINATOR(Protocol.THREE_PHASE, "the coordinator under three-phase commit"),
@@ -41,7 +41,7 @@ enum Role {
         };
     }
 
-    /** The role that the same code plays under two-phase commit; itself where other code decides. */
+    /** Returns the two-phase role that shares this role's code, or this role if there is none. */
     Role decidedBySameCode() {
         if (this == PAXOS_COMMIT_COORDINATOR || accepts()) {
             return this;
@@ -53,7 +53,7 @@ enum Role {
         return title;
     }
 
-    /** What its states are. */
+    /** Returns the introduction of the page. */
     String about() {
         if (this == PAXOS_COMMIT_COORDINATOR) {
             return "This page shows the states of one transaction at its leader, from begin, recovery or takeover until"
@@ -85,12 +85,12 @@ enum Role {
                         + " state is UNKNOWN until the instance reads the facts (F1 to F4) from the database.";
     }
 
-    /** Where it begins, when no transition tells. */
+    /** Returns the initial state, unless start transitions define it. */
     Optional<String> first() {
         return coordinates() ? Optional.empty() : Optional.of("UNKNOWN");
     }
 
-    /** The state as it is drawn: of a branch without what is told of it after a comma. */
+    /** Returns a state's name in the diagram, which omits some suffixes. */
     String drawn(String state) {
         if (accepts()) {
             return state.replace(", promised", "");
@@ -99,9 +99,9 @@ enum Role {
         return coordinates() || comma < 0 ? state : state.substring(0, comma);
     }
 
-    /** Whether the diagram shows the arrow; the table shows all. */
-    boolean draws(Arrow arrow) {
-        return !coordinates() || !List.of("DEPOSED", "DROPPED", "EXPIRED").contains(arrow.to());
+    /** Returns whether the diagram shows the transition. The table shows all transitions. */
+    boolean draws(Transition transition) {
+        return !coordinates() || !List.of("DEPOSED", "DROPPED", "EXPIRED").contains(transition.to());
     }
 
     private boolean accepts() {
@@ -117,11 +117,11 @@ enum Role {
         return Path.of("..", "docs", "internals", "states", name + ".md");
     }
 
-    /** All its transitions. */
-    SortedSet<Arrow> explore() {
+    /** Finds all transitions of this role. */
+    SortedSet<Transition> explore() {
         if (accepts()) {
-            return new AcceptorExploration().arrows();
+            return new AcceptorExploration().transitions();
         }
-        return coordinates() ? new CoordinatorExploration(protocol).arrows() : new BranchExploration(protocol).arrows();
+        return coordinates() ? new CoordinatorExploration(protocol).transitions() : new BranchExploration(protocol).transitions();
     }
 }

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** A replicated state as a value: equal states have equal texts. */
+/** Converts a replicated state to and from a string, so that states can be compared and copied. */
 final class Snapshots {
 
     private Snapshots() {}

@@ -6,7 +6,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectPackage;
 
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.simulation.Observed;
+import io.assent.protocol.simulation.CoverageHooks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Collections;
@@ -27,10 +27,11 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * The pages of {@code docs/internals/states} are what the roles do, and every transition is visited by a test. What a role does is
- * found by trying everything that can happen to it; what tests visit, by running the tests of the roles and a fixed
- * number of seeds of the simulator, here, so that it does not matter which tests run besides.
- * {@code -Dassent.states=write} writes the pages anew.
+ * Tests that the state diagrams in {@code docs/internals/states} match the code, and that tests cover every state
+ * change.
+ *
+ * <p>An exhaustive search finds the transitions. This class measures coverage by running the roles' unit tests and a
+ * fixed number of simulator seeds itself. {@code -Dassent.states=write} regenerates the pages.
  */
 @FullTierTest
 class StateDiagramTest {
@@ -38,13 +39,13 @@ class StateDiagramTest {
     private static final long SEEDS = 2_000;
     private static final List<String> ROLES = List.of("twophase", "threephase", "participant");
 
-    /** The other tests there are of proposers, and searches. */
+    /** The relevant Paxos Commit tests. The others in that package test proposers or run searches. */
     private static final List<String> OF_PAXOS_COMMIT = Stream.of(
                     "PaxosCommitCoordinatorTest", "PaxosCommitLogTest", "AcceptorStateTest", "AcceptorTest")
             .map("io.assent.protocol.paxoscommit."::concat)
             .toList();
 
-    private static final Map<Role, SortedSet<Arrow>> EXISTING = new EnumMap<>(Role.class);
+    private static final Map<Role, SortedSet<Transition>> EXISTING = new EnumMap<>(Role.class);
     private static Visits byTests;
     private static Visits bySimulator;
 
@@ -54,7 +55,7 @@ class StateDiagramTest {
             EXISTING.put(role, Collections.unmodifiableSortedSet(role.explore()));
         }
         byTests = Visits.during(StateDiagramTest::testsOfRoles);
-        bySimulator = Visits.during(() -> assertThat(Observed.run(1, SEEDS)).isEmpty());
+        bySimulator = Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
     }
 
     private static void testsOfRoles() {
@@ -74,8 +75,8 @@ class StateDiagramTest {
 
     @ParameterizedTest
     @EnumSource
-    void pageIsWhatTheRoleDoes(Role role) throws IOException {
-        SortedSet<Arrow> onlyByTests = changes(byTests.of(role));
+    void documentedStateDiagramMatchesTheExploredTransitions(Role role) throws IOException {
+        SortedSet<Transition> onlyByTests = changes(byTests.of(role));
         onlyByTests.removeAll(changes(existing(role)));
         String page = new StatePage(role, existing(role), onlyByTests).text();
         if ("write".equals(System.getProperty("assent.states"))) {
@@ -87,8 +88,8 @@ class StateDiagramTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyChangeOfStateIsVisitedByATest(Role role) {
-        SortedSet<Arrow> left = changes(existing(role));
+    void everyStateChangeIsCoveredByAUnitTestOrTheSimulator(Role role) {
+        SortedSet<Transition> left = changes(existing(role));
         left.removeAll(visited(role));
         left.removeAll(visited(role.decidedBySameCode()));
         assertThat(left)
@@ -96,32 +97,32 @@ class StateDiagramTest {
                 .isEmpty();
     }
 
-    private static SortedSet<Arrow> existing(Role role) {
+    private static SortedSet<Transition> existing(Role role) {
         return Objects.requireNonNull(EXISTING.get(role));
     }
 
-    private static SortedSet<Arrow> visited(Role role) {
-        SortedSet<Arrow> all = changes(byTests.of(role));
+    private static SortedSet<Transition> visited(Role role) {
+        SortedSet<Transition> all = changes(byTests.of(role));
         all.addAll(changes(bySimulator.of(role)));
         return all;
     }
 
-    /** What the diagram shows: the details of an event make no other transition. */
-    private static SortedSet<Arrow> changes(SortedSet<Arrow> arrows) {
-        return arrows.stream()
-                .filter(Arrow::changes)
-                .map(arrow -> new Arrow(arrow.from(), arrow.event(), "", arrow.to()))
+    /** Returns the transitions that change the state, without their details, as in the diagram. */
+    private static SortedSet<Transition> changes(SortedSet<Transition> transitions) {
+        return transitions.stream()
+                .filter(Transition::changes)
+                .map(transition -> new Transition(transition.from(), transition.event(), "", transition.to()))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Else the exploration does not try everything that can happen. */
+    /** A failure means that the exploration omits a possible event. */
     @ParameterizedTest
     @EnumSource
-    void whatTheSimulatorVisitsIsOnThePage(Role role) {
-        SortedSet<Arrow> strange = new TreeSet<>(bySimulator.of(role));
-        strange.removeAll(existing(role));
-        assertThat(strange)
-                .as("transitions of %s that happen in the simulator and were not found by trying", role.title())
+    void explorationFindsEveryTransitionThatTheSimulatorTakes(Role role) {
+        SortedSet<Transition> unexplored = new TreeSet<>(bySimulator.of(role));
+        unexplored.removeAll(existing(role));
+        assertThat(unexplored)
+                .as("transitions of %s that the simulator takes but the exploration misses", role.title())
                 .isEmpty();
     }
 }

@@ -15,22 +15,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** The page of a role: its diagram, and its transitions in tables. */
+/** Renders a role's state diagram and transition tables as Markdown. */
 final class StatePage {
 
     private final Role role;
-    private final SortedSet<Arrow> arrows;
-    private final SortedSet<Arrow> onlyByTests;
+    private final SortedSet<Transition> transitions;
+    private final SortedSet<Transition> onlyByTests;
 
     /**
-     * A page.
+     * Creates a page.
      *
-     * @param arrows what can happen
-     * @param onlyByTests changes of state to which only a test leads
+     * @param transitions the transitions that the exploration found
+     * @param onlyByTests the state changes that only unit tests reach
      */
-    StatePage(Role role, SortedSet<Arrow> arrows, SortedSet<Arrow> onlyByTests) {
+    StatePage(Role role, SortedSet<Transition> transitions, SortedSet<Transition> onlyByTests) {
         this.role = role;
-        this.arrows = arrows;
+        this.transitions = transitions;
         this.onlyByTests = onlyByTests;
     }
 
@@ -46,7 +46,7 @@ final class StatePage {
         lines.add("");
         lines.add("## Transitions");
         lines.add("");
-        changes(lines, arrows);
+        changes(lines, transitions);
         if (!onlyByTests.isEmpty()) {
             lines.add("");
             lines.add("## Transitions that only unit tests reach");
@@ -64,22 +64,22 @@ final class StatePage {
         return String.join("\n", lines) + "\n";
     }
 
-    // The diagram: states without what is told of them after a comma, where the role's page says so.
+    // The diagram, which omits some state suffixes
 
     private void diagram(List<String> lines) {
         lines.add("```mermaid");
         lines.add("stateDiagram-v2");
         Map<String, Map<String, Set<String>>> edges = new TreeMap<>();
         Set<String> states = new TreeSet<>();
-        for (Arrow arrow : arrows.stream().filter(role::draws).toList()) {
-            String from = role.drawn(arrow.from());
-            String to = role.drawn(arrow.to());
+        for (Transition transition : transitions.stream().filter(role::draws).toList()) {
+            String from = role.drawn(transition.from());
+            String to = role.drawn(transition.to());
             states.add(from);
             states.add(to);
             if (!from.equals(to)) {
                 edges.computeIfAbsent(from, any -> new TreeMap<>())
                         .computeIfAbsent(to, any -> new LinkedHashSet<>())
-                        .add(arrow.event());
+                        .add(transition.event());
             }
         }
         states.stream()
@@ -95,10 +95,10 @@ final class StatePage {
     }
 
     private static String id(String state) {
-        return state.equals(Arrow.START) ? state : state.replaceAll("[^A-Za-z_]+", "_");
+        return state.equals(Transition.START) ? state : state.replaceAll("[^A-Za-z_]+", "_");
     }
 
-    /** Events that differ in their last word only stand in one line. */
+    /** Merges events that differ only in their last word into one line. */
     private static List<String> grouped(Set<String> events) {
         Map<String, List<String>> byBeginning = events.stream()
                 .collect(groupingBy(
@@ -118,32 +118,32 @@ final class StatePage {
 
     // The tables.
 
-    private void changes(List<String> lines, SortedSet<Arrow> some) {
+    private void changes(List<String> lines, SortedSet<Transition> some) {
         lines.add("| From | Events | To | Rules |");
         lines.add("| --- | --- | --- | --- |");
         rows(some, true)
-                .forEach((ends, all) -> lines.add("| " + ends.get(0) + " | " + happenings(all) + " | " + ends.get(1)
-                        + " | " + String.join(", ", Rules.of(role, all)) + " |"));
+                .forEach((ends, all) -> lines.add("| " + ends.get(0) + " | " + eventList(all) + " | " + ends.get(1)
+                        + " | " + String.join(", ", RuleReferences.of(role, all)) + " |"));
     }
 
     private void loops(List<String> lines) {
         lines.add("| State | Events |");
         lines.add("| --- | --- |");
-        rows(arrows, false).forEach((ends, all) -> lines.add("| " + ends.get(0) + " | " + happenings(all) + " |"));
+        rows(transitions, false).forEach((ends, all) -> lines.add("| " + ends.get(0) + " | " + eventList(all) + " |"));
     }
 
-    /** The arrows that change the state, or those that do not, by what they connect. */
-    private static Map<List<String>, List<Arrow>> rows(SortedSet<Arrow> some, boolean changing) {
+    /** Groups either the state changes or the self-transitions by their source and target. */
+    private static Map<List<String>, List<Transition>> rows(SortedSet<Transition> some, boolean changing) {
         return some.stream()
-                .filter(arrow -> arrow.changes() == changing)
-                .collect(groupingBy(arrow -> List.of(arrow.from(), arrow.to()), LinkedHashMap::new, toList()));
+                .filter(transition -> transition.changes() == changing)
+                .collect(groupingBy(transition -> List.of(transition.from(), transition.to()), LinkedHashMap::new, toList()));
     }
 
-    /** Each event once, with what it may be in brackets. */
-    private static String happenings(List<Arrow> all) {
+    /** Lists each event once, with its details in parentheses. */
+    private static String eventList(List<Transition> all) {
         Map<String, Set<String>> details = new LinkedHashMap<>();
-        all.forEach(arrow -> details.computeIfAbsent(arrow.event(), any -> new LinkedHashSet<>())
-                .add(arrow.detail()));
+        all.forEach(transition -> details.computeIfAbsent(transition.event(), any -> new LinkedHashSet<>())
+                .add(transition.detail()));
         return details.entrySet().stream()
                 .map(entry -> entry.getKey() + inBrackets(entry.getValue()))
                 .collect(joining("; "));

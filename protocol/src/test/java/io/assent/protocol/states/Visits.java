@@ -16,12 +16,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
-/** Which transitions tests take. Scripts and the simulator tell of every step; it is noted only {@link #during} a run. */
+/**
+ * Records the state transitions that tests cover. Test scripts and the simulator report every step, but steps are
+ * recorded only inside {@link #during}.
+ */
 public final class Visits {
 
     private static volatile @Nullable Visits current;
 
-    private final Map<Role, SortedSet<Arrow>> arrows = new ConcurrentHashMap<>();
+    private final Map<Role, SortedSet<Transition>> transitions = new ConcurrentHashMap<>();
 
     private Visits() {}
 
@@ -36,54 +39,54 @@ public final class Visits {
         return visits;
     }
 
-    SortedSet<Arrow> of(Role role) {
-        return arrows.getOrDefault(role, new TreeSet<>());
+    SortedSet<Transition> of(Role role) {
+        return transitions.getOrDefault(role, new TreeSet<>());
     }
 
-    /** A leader began a transaction. */
+    /** Records that a leader began a transaction. */
     public static void begun(Step first) {
-        note(Role.coordinator(first.next().id().protocol()), () -> CoordinatorWords.begun(first));
+        note(Role.coordinator(first.next().id().protocol()), () -> CoordinatorLabels.begun(first));
     }
 
-    /** A leader took over what it found. */
+    /** Records that a leader took over an open transaction. */
     public static void tookOver(OpenTransaction found, Step first) {
-        note(Role.coordinator(found.id().protocol()), () -> CoordinatorWords.tookOver(found, first));
+        note(Role.coordinator(found.id().protocol()), () -> CoordinatorLabels.tookOver(found, first));
     }
 
-    /** Something happened to a transaction at its leader. */
+    /** Records that a leader handled an event. */
     public static void step(CoordinatorRole before, CoordinatorEvent event, Step step) {
-        note(Role.coordinator(before.id().protocol()), () -> CoordinatorWords.arrow(before, event, step));
+        note(Role.coordinator(before.id().protocol()), () -> CoordinatorLabels.transition(before, event, step));
     }
 
-    /** A leader finds out what acceptors hold of a transaction that the log has not learned. */
+    /** Records that a leader started to recover a transaction from the acceptors. */
     public static void recovers(Step first) {
-        note(Role.coordinator(first.next().id().protocol()), () -> CoordinatorWords.recovers(first));
+        note(Role.coordinator(first.next().id().protocol()), () -> CoordinatorLabels.recovers(first));
     }
 
-    /** A leader tries the ballot of a seal. */
+    /** Records that a leader started the ballot of a seal. */
     public static void underSeal(CoordinatorRole before, Step step) {
-        note(Role.coordinator(before.id().protocol()), () -> CoordinatorWords.underSeal(before, step));
+        note(Role.coordinator(before.id().protocol()), () -> CoordinatorLabels.underSeal(before, step));
     }
 
-    /** An acceptor was asked something, which may be about this transaction among others. */
+    /** Records that an acceptor handled a request, if the request concerns the transaction. */
     public static void asked(Acceptor before, TransactionId id, AcceptorRequest request, Acceptor.Step step) {
-        if (AcceptorWords.isAbout(request, id)) {
-            note(Role.PAXOS_COMMIT_ACCEPTOR, () -> AcceptorWords.arrow(before, id, request, step));
+        if (AcceptorLabels.isAbout(request, id)) {
+            note(Role.PAXOS_COMMIT_ACCEPTOR, () -> AcceptorLabels.transition(before, id, request, step));
         }
     }
 
-    /** Something happened to a branch. */
+    /** Records that a branch handled an event. */
     public static void step(
             ParticipantBranch before, BranchEvent event, io.assent.protocol.participant.BranchStep step) {
-        note(Role.participant(before.transaction().protocol()), () -> BranchWords.arrow(before, event, step));
+        note(Role.participant(before.transaction().protocol()), () -> BranchLabels.transition(before, event, step));
     }
 
-    private static void note(Role role, java.util.function.Supplier<Arrow> arrow) {
+    private static void note(Role role, java.util.function.Supplier<Transition> transition) {
         Visits visits = current;
         if (visits != null) {
-            visits.arrows
+            visits.transitions
                     .computeIfAbsent(role, any -> new ConcurrentSkipListSet<>())
-                    .add(arrow.get());
+                    .add(transition.get());
         }
     }
 }

@@ -1,6 +1,6 @@
 /**
- * The state diagrams of the roles under {@code docs/internals/states}: what transitions exist is found by trying everything, and
- * that each is visited by a test is found by running the tests.
+ * Generates the state diagrams in {@code docs/internals/states} by exhaustive search, and checks that tests cover every
+ * state change.
  */
 @NullMarked
 package io.assent.protocol.states;
