@@ -321,7 +321,7 @@ final class ParticipantProcess {
         }
         boolean alive = slot.branch.condition() instanceof BranchCondition.Working;
         if (running.failed || !alive) {
-            response(slot, new Call.Response(false, null, null, Vote.NO));
+            respond(slot, new Call.Response(false, null, null, Vote.NO));
         } else if (running.unitsLeft > 0) {
             begin(slot, running);
         } else if (isToEnlist(slot, running)) {
@@ -330,7 +330,7 @@ final class ParticipantProcess {
             slot.lastWork = slot.branch.work();
             feed(slot, new BranchEvent.VoteRequested());
         } else {
-            response(slot, new Call.Response(true, null, slot.branch.work(), null));
+            respond(slot, new Call.Response(true, null, slot.branch.work(), null));
         }
     }
 
@@ -358,7 +358,7 @@ final class ParticipantProcess {
         });
     }
 
-    private void response(Slot slot, Call.Response response) {
+    private void respond(Slot slot, Call.Response response) {
         RunningCall running = slot.running;
         slot.running = null;
         if (running != null) {
@@ -418,7 +418,7 @@ final class ParticipantProcess {
         RunningCall running = slot.running;
         if (running != null) {
             boolean touched = running.begun;
-            response(slot, new Call.Response(false, reason, null, touched ? Vote.NO : null));
+            respond(slot, new Call.Response(false, reason, null, touched ? Vote.NO : null));
         }
     }
 
@@ -427,7 +427,7 @@ final class ParticipantProcess {
         RunningCall running = slot.running;
         Work work = vote == Vote.NO ? null : slot.lastWork;
         if (running != null) {
-            response(slot, new Call.Response(vote != Vote.NO, null, work, vote));
+            respond(slot, new Call.Response(vote != Vote.NO, null, work, vote));
         }
     }
 
