@@ -9,11 +9,13 @@ import io.assent.protocol.FullTierTest;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.sql.DriverManager;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -68,6 +70,15 @@ class MissingLibrariesTest {
                 return e.action();
             }
         }
+    }
+
+    /**
+     * DriverManager searches for drivers once per JVM, in the context class loader of its first caller. If that were a
+     * restricted loader, later tests would fail with "No suitable driver".
+     */
+    @BeforeAll
+    static void registerJdbcDriversOfTheTestClassLoader() {
+        assertThat(DriverManager.drivers()).isNotEmpty();
     }
 
     static Stream<Arguments> missing() {
