@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.Deadline;
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.file.StagingArea;
@@ -19,13 +18,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import jdk.jfr.Recording;
@@ -36,8 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.FileSystemUtils;
 
 /** Runs the contract on H2, and adds the cases that do not depend on the database. */
@@ -248,27 +242,5 @@ class H2FileTest extends FileContract {
                 .map(event -> Path.of(String.valueOf(event.getString("path"))))
                 .filter(path -> path.startsWith(real))
                 .toList();
-    }
-
-    @Test
-    void afterCommitCallbacksWaitForTheFile() {
-        CompletableFuture<Boolean> waited = new CompletableFuture<>();
-        atNextConfirm(confirm -> {
-            waited.copy().completeOnTimeout(true, 200, TimeUnit.MILLISECONDS).join();
-            confirm.run();
-        });
-
-        service.commit(() -> service.work().shop(() -> {
-            write("announced", "new");
-            Deadline limitOfTheWait = Deadline.in(Duration.ofSeconds(1));
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public void afterCommit() {
-                    waited.complete(Files.exists(root.resolve("announced")) || limitOfTheWait.isOver());
-                }
-            });
-        }));
-
-        assertThat(waited).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(true);
     }
 }

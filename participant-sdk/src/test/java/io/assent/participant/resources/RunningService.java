@@ -142,6 +142,7 @@ final class RunningService implements AutoCloseable {
                         "assent.coordinators=http://127.0.0.1:1",
                         "assent.participant.id=shop",
                         "assent.participant.drain=100ms",
+                        "assent.participant.database-timeout=60s",
                         "assent.participant.databases.stock.id=stock",
                         "assent.participant.databases.stock.data-source=stockDataSource",
                         "assent.participant.databases.stock.transaction-manager=stockManager",

@@ -23,11 +23,18 @@ public final class ConfirmationGate implements CommitGate {
 
     private final ActionJournal journal;
     private final ActionWorker worker;
+    private final Duration maxWait;
 
     /** Creates the gate for one participant. */
     public ConfirmationGate(ActionJournal journal, ActionWorker worker) {
+        this(journal, worker, MAX_WAIT);
+    }
+
+    /** Creates a gate that waits at most {@code maxWait} for the confirmations of a transaction. */
+    public ConfirmationGate(ActionJournal journal, ActionWorker worker, Duration maxWait) {
         this.journal = journal;
         this.worker = worker;
+        this.maxWait = maxWait;
     }
 
     @Override
@@ -35,7 +42,7 @@ public final class ConfirmationGate implements CommitGate {
         TransactionId transaction = acknowledgement.transaction();
         List<PendingAction> unconfirmed = unconfirmed(transaction);
         if (!unconfirmed.isEmpty()) {
-            KeyedTasks.await(worker.complete(unconfirmed), MAX_WAIT);
+            KeyedTasks.await(worker.complete(unconfirmed), maxWait);
             unconfirmed = unconfirmed(transaction);
         }
         if (unconfirmed.stream().anyMatch(PendingAction::failed)) {
@@ -47,7 +54,7 @@ public final class ConfirmationGate implements CommitGate {
     @Override
     public void await(TransactionId transaction) {
         try {
-            KeyedTasks.await(worker.complete(unconfirmed(transaction)), MAX_WAIT);
+            KeyedTasks.await(worker.complete(unconfirmed(transaction)), maxWait);
         } catch (RuntimeException e) {
             LOG.warn("Callbacks may run before the actions are confirmed: transaction={}", transaction, e);
         }

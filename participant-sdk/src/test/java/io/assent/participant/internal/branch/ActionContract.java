@@ -222,7 +222,7 @@ abstract class ActionContract extends ActionFixture {
         // Bypasses the gate, and stops scans from confirming, so that only the stale listing leads to a call.
         ActionSteps.once("after-ofTransaction", transaction, () -> {
             jdbc().update(
-                            "UPDATE assent_action SET next_attempt_at = next_attempt_at + 1000 WHERE transaction_id = ?",
+                            "UPDATE assent_action SET next_attempt_at = next_attempt_at + 30000 WHERE transaction_id = ?",
                             transaction.toString());
             assertThat(bank.branches().receive(commit(transaction, member))).isCompleted();
         });

@@ -203,7 +203,8 @@ class ActionCrashTest {
                         "server.port=",
                         "server.address=",
                         "assent.participant.connections=50",
-                        "assent.participant.lookup.after=30s",
+                        "assent.participant.lookup.after=1h",
+                        "assent.participant.lookup.longest=1h",
                         "assent.actions.concurrency=50",
                         "assent.actions.scan-interval=1h",
                         "assent.actions.max-retry-delay=1h"));

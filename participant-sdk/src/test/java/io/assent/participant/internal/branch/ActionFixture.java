@@ -17,6 +17,7 @@ import io.assent.protocol.message.ReplyForm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -54,7 +55,13 @@ abstract class ActionFixture {
         folder = temporary;
         serverUrl = newDatabase();
         coordinator = new FakeCoordinator(INCARNATION.incrementAndGet());
-        bank = startInstance("assent.participant.connections=" + CONNECTIONS, "assent.actions.concurrency=2");
+        List<String> settings =
+                new ArrayList<>(List.of("assent.participant.connections=" + CONNECTIONS, "assent.actions.concurrency=2"));
+        if (serverUrl == null) {
+            // Some tests change journal rows that a worker may have locked.
+            settings.add(Bank.h2LockTimeout(Duration.ofSeconds(30)));
+        }
+        bank = startInstance(settings.toArray(String[]::new));
         jdbc().execute("CREATE TABLE note (id VARCHAR(100) PRIMARY KEY)");
     }
 

@@ -61,6 +61,11 @@ final class Bank implements AutoCloseable {
         return "jdbc:h2:file:" + folder.resolve("bank") + ";LOCK_TIMEOUT=2000;DB_CLOSE_ON_EXIT=FALSE";
     }
 
+    /** Returns the property that replaces H2's lock timeout of two seconds for all of the service's connections. */
+    static String h2LockTimeout(Duration timeout) {
+        return "spring.datasource.hikari.connection-init-sql=SET LOCK_TIMEOUT " + timeout.toMillis();
+    }
+
     static Map<String, Object> settings(String database, String coordinator, String... more) {
         Map<String, Object> properties = new TreeMap<>(Map.ofEntries(
                 Map.entry("server.port", "0"),
@@ -76,6 +81,9 @@ final class Bank implements AutoCloseable {
                 Map.entry("logging.level.org.apache.catalina.core.ContainerBase", "off"), // Failures that tests script.
                 Map.entry("assent.participant.id", ID),
                 Map.entry("assent.participant.drain", "100ms"),
+                Map.entry("assent.participant.database-timeout", "60s"),
+                Map.entry("assent.initiator.connect-timeout", "30s"),
+                Map.entry("assent.initiator.request-timeout", "60s"),
                 Map.entry("assent.coordinators", coordinator)));
         for (String property : more) {
             int equals = property.indexOf('=');

@@ -5,6 +5,7 @@ import static io.assent.participant.internal.branch.FakeCoordinator.commit;
 import static io.assent.participant.internal.branch.FakeCoordinator.commitOnePhase;
 import static io.assent.participant.internal.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
@@ -317,8 +318,18 @@ class BranchCallTest {
                     return go.await(60, TimeUnit.SECONDS);
                 })));
         assertThat(inside.await(60, TimeUnit.SECONDS)).isTrue();
-        CompletableFuture<Bank.Answer> second = CompletableFuture.supplyAsync(() -> bank.call(
-                transaction, () -> bank.work().branch(() -> bank.accounts().exists(account))));
+        CompletableFuture<Thread> secondThread = new CompletableFuture<>();
+        CompletableFuture<Bank.Answer> second = CompletableFuture.supplyAsync(
+                () -> bank.call(transaction, () -> {
+                    secondThread.complete(Thread.currentThread());
+                    return bank.work().branch(() -> bank.accounts().exists(account));
+                }),
+                Thread::startVirtualThread);
+        Thread waiting = secondThread.get(60, TimeUnit.SECONDS);
+        await().atMost(60, TimeUnit.SECONDS)
+                .pollInterval(5, TimeUnit.MILLISECONDS)
+                .until(() -> waiting.getState() == Thread.State.TIMED_WAITING);
+        assertThat(second).isNotDone();
         go.countDown();
         assertThat(first.get(60, TimeUnit.SECONDS).member().calls()).isEqualTo(1);
         assertThat(second.get(60, TimeUnit.SECONDS).member().calls()).isEqualTo(2);

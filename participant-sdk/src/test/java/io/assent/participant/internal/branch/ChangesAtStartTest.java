@@ -2,6 +2,7 @@ package io.assent.participant.internal.branch;
 
 import static io.assent.participant.internal.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
@@ -58,13 +59,15 @@ class ChangesAtStartTest {
     @Test
     void byFlywayOnPostgres() throws Exception {
         flywayMigratesANewDatabaseAndOneWithABranchInDoubt(
-                DatabaseServer.postgres().newDatabase());
+                DatabaseServer.postgres().newDatabase(),
+                "SELECT query FROM pg_stat_activity WHERE query LIKE 'ALTER TABLE account ADD%'");
     }
 
     @Test
     void byFlywayOnMariaDb() throws Exception {
         flywayMigratesANewDatabaseAndOneWithABranchInDoubt(
-                DatabaseServer.mariaDb().newDatabase());
+                DatabaseServer.mariaDb().newDatabase(),
+                "SELECT info FROM information_schema.processlist WHERE info LIKE 'ALTER TABLE account ADD%'");
     }
 
     @Test
@@ -79,16 +82,23 @@ class ChangesAtStartTest {
                 DatabaseServer.mariaDb().newDatabase());
     }
 
-    private void flywayMigratesANewDatabaseAndOneWithABranchInDoubt(String url) throws Exception {
+    private void flywayMigratesANewDatabaseAndOneWithABranchInDoubt(String url, String runningMigrations) throws Exception {
         TransactionId transaction = leaveInDoubt(url);
-        // The migration has to wait meanwhile, and the outcome to reach the branch all the same.
-        CompletableFuture<Void> told = CompletableFuture.runAsync(
-                () -> coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED"),
-                CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS));
+        // The outcome becomes known only when the migration is already waiting for the branch's locks.
+        CompletableFuture<Void> outcomeKnown = CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        await().atMost(2, TimeUnit.MINUTES)
+                                .until(() -> !query(url, runningMigrations).isEmpty());
+                    } finally {
+                        coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
+                    }
+                },
+                task -> Thread.ofPlatform().start(task));
         migration("V2__owners", "ALTER TABLE account ADD COLUMN owner VARCHAR(40)");
         try (Bank bank = start(url)) {
-            told.join();
-            assertThat(bank.branches().countPrepared()).isZero();
+            outcomeKnown.join();
+            await().atMost(1, TimeUnit.MINUTES).until(() -> bank.branches().countPrepared() == 0);
             assertThat(query(url, "SELECT id FROM account WHERE owner IS NULL")).containsExactly("in-doubt");
         }
     }

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -46,13 +47,14 @@ final class FakeCoordinator implements AutoCloseable {
 
     private static final long TERM = 3;
     private static final AtomicInteger SEQUENCE = new AtomicInteger();
+    private static final AtomicBoolean WARMED_UP = new AtomicBoolean();
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
     private final WireMockServer server = new WireMockServer(
             wireMockConfig().dynamicPort().bindAddress("127.0.0.1").http2PlainDisabled(true));
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(Duration.ofSeconds(5))
+            .connectTimeout(Duration.ofSeconds(60))
             .build();
     private final long incarnation;
     private final Map<TransactionId, LookupAnswer.Item> outcomes = new ConcurrentHashMap<>();
@@ -68,6 +70,11 @@ final class FakeCoordinator implements AutoCloseable {
                         List.of(),
                         List.of(new ClusterView.Group(0, transaction().incarnationText(), null, TERM, List.of())),
                         "accept"))));
+        if (!WARMED_UP.getAndSet(true)) {
+            // WireMock's first response in a JVM can take longer than the SDK's fixed timeout for an enlistment.
+            post(url() + "/v1/transactions/" + transaction() + "/branches", "{}", null);
+            server.resetRequests();
+        }
     }
 
     /** Every branch is enlisted that a participant, or who calls it, asks for. */

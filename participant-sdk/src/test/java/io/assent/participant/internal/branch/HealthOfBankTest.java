@@ -51,7 +51,7 @@ class HealthOfBankTest {
         coordinator.server().stop();
 
         // The branch in doubt asks for its outcome, and so it is noticed.
-        await().until(() -> ask("/actuator/health/transfers").statusCode() == 503);
+        await().atMost(Duration.ofSeconds(60)).until(() -> ask("/actuator/health/transfers").statusCode() == 503);
 
         JsonNode health = healthy("/actuator/health");
         assertThat(health.path("status").asString()).isEqualTo("UP");

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
+import io.assent.participant.BranchResource;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -28,11 +30,14 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A service with two databases and Spring's JDBC transaction manager: only one of them belongs to the participant. */
 @Tag("P10")
 class JdbcInBranchTest {
+
+    private static final Duration CONNECTION_TIMEOUT = Duration.ofSeconds(45);
 
     @RegisterExtension
     static final RunningBank RUNNING = new RunningBank(31, TwoDatabases.class);
@@ -64,7 +69,7 @@ class JdbcInBranchTest {
             dataSource.setJdbcUrl(url);
             dataSource.setUsername("sa");
             dataSource.setMaximumPoolSize(2);
-            dataSource.setConnectionTimeout(1000);
+            dataSource.setConnectionTimeout(CONNECTION_TIMEOUT.toMillis());
             return dataSource;
         }
 
@@ -176,8 +181,16 @@ class JdbcInBranchTest {
         assertThat(bank.fact(transaction, "A")).isTrue();
     }
 
+    /** Shortens the wait for an exhausted pool. A short pool setting would also limit the opening of connections. */
+    private void shortenWaitForAFreeConnection() {
+        Object pool = ReflectionTestUtils.getField(bank.bean(BranchResource.class), "pool");
+        assertThat(ReflectionTestUtils.getField(pool, "connectionTimeout")).isEqualTo(CONNECTION_TIMEOUT);
+        ReflectionTestUtils.setField(pool, "connectionTimeout", Duration.ofMillis(50));
+    }
+
     @Test
     void whenAllConnectionsForBranchesAreTakenACallIsRefusedAndTheTransactionCanOnlyAbort() {
+        shortenWaitForAFreeConnection();
         TransactionId one = coordinator.transaction();
         TransactionId two = coordinator.transaction();
         bank.call(one, () -> bank.work().branch(() -> insert("-1")));

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** The endpoint of section 4 of the wire, with real messages about real branches. */
 class MessageTest {
@@ -51,6 +52,14 @@ class MessageTest {
 
     private Optional<ReplyForm> send(Message message) {
         return coordinator.send(bank.endpoint(), message);
+    }
+
+    /** Waits until the branch has received a message and has deferred the reply until the running call ends. */
+    private void awaitPendingReply() {
+        LiveBranch branch = bank.branches().find(transaction).orElseThrow();
+        await().atMost(Duration.ofSeconds(60))
+                .pollDelay(Duration.ZERO)
+                .until(() -> ReflectionTestUtils.getField(branch, "pendingReply") != null);
     }
 
     private String typeOf(Message message) {
@@ -183,6 +192,7 @@ class MessageTest {
                 .replies()
                 .orElseThrow();
         assertThat(quick).extracting(ReplyForm::transaction).containsExactly(other.toString());
+        awaitPendingReply();
 
         CompletableFuture<Optional<ReplyForm>> again =
                 CompletableFuture.supplyAsync(() -> send(prepare(transaction, known.get())));
@@ -212,6 +222,7 @@ class MessageTest {
                 .replies()
                 .orElseThrow();
         assertThat(quick).extracting(ReplyForm::transaction).containsExactly(other.toString());
+        awaitPendingReply();
 
         CompletableFuture<Optional<ReplyForm>> again =
                 CompletableFuture.supplyAsync(() -> send(prepare(transaction, both)));
@@ -226,14 +237,24 @@ class MessageTest {
 
     @Test
     void workThatNobodyAsksToPrepareInTimeIsRolledBack() {
+        Member member = bank.callPlain(
+                        () -> bank.work().branch(() -> bank.accounts().insert(account)),
+                        "Assent-Transaction",
+                        transaction.toString(),
+                        "Assent-Timeout",
+                        "PT1H")
+                .member();
+        assertThat(member.vote()).isNull();
+
+        // A second call brings the deadline forward, so that the insert does not have to beat it.
         bank.callPlain(
-                () -> bank.work().branch(() -> bank.accounts().insert(account)),
-                "Assent-Transaction",
-                transaction.toString(),
-                "Assent-Timeout",
-                "PT0.5S");
-        await().atMost(Duration.ofSeconds(60)).until(() -> bank.fact(transaction, "A"));
-        assertThat(bank.branches().find(transaction)).isEmpty();
+                () -> bank.work().branch(() -> 0),
+                Bank.known(member, "Assent-Transaction", transaction.toString(), "Assent-Timeout", "PT0.3S"));
+
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            assertThat(bank.fact(transaction, "A")).isTrue();
+            assertThat(bank.branches().find(transaction)).isEmpty();
+        });
     }
 
     @Test

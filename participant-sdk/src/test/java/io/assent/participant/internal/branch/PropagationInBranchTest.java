@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ import org.springframework.dao.QueryTimeoutException;
 class PropagationInBranchTest {
 
     @RegisterExtension
-    static final RunningBank RUNNING = new RunningBank(131);
+    static final RunningBank RUNNING = new RunningBank(131, Bank.h2LockTimeout(Duration.ofMillis(200)));
 
     private final FakeCoordinator coordinator = RUNNING.coordinator();
     private final Bank bank = RUNNING.bank();

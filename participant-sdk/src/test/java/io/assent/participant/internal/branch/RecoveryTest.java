@@ -104,7 +104,10 @@ class RecoveryTest {
                     .isEqualTo("YES");
             bank.askToEnd();
             await().atMost(SOON).untilAsserted(() -> {
-                HttpResponse<String> refused = bank.insert(coordinator.transaction(), "b");
+                TransactionId probe = coordinator.transaction();
+                HttpResponse<String> refused = bank.insert(probe, "b");
+                // A call that overtakes the signal opens a branch, for which the drain would wait.
+                coordinator.send(bank.endpoint(), FakeCoordinator.abort(probe, Bank.ID));
                 assertThat(refused.statusCode()).isEqualTo(503);
                 assertThat(refused.body()).contains("shutting down");
             });

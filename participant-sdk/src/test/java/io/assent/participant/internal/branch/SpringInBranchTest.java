@@ -13,6 +13,7 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import jakarta.persistence.EntityManager;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -34,7 +35,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 class SpringInBranchTest {
 
     @RegisterExtension
-    static final RunningBank RUNNING = new RunningBank(21);
+    static final RunningBank RUNNING = new RunningBank(21, Bank.h2LockTimeout(Duration.ofSeconds(30)));
 
     private final FakeCoordinator coordinator = RUNNING.coordinator();
     private final Bank bank = RUNNING.bank();
@@ -422,8 +423,8 @@ class SpringInBranchTest {
                                 update("-y");
                                 return update("-x");
                             })));
+                    awaitWaiting();
                     try {
-                        awaitWaiting();
                         return update("-y");
                     } catch (RuntimeException e) {
                         return insert("-after");

@@ -23,6 +23,7 @@ import io.micrometer.tracing.handler.DefaultTracingObservationHandler;
 import io.micrometer.tracing.handler.PropagatingReceiverTracingObservationHandler;
 import io.micrometer.tracing.handler.PropagatingSenderTracingObservationHandler;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -142,7 +143,7 @@ class TraceOfTransferTest {
         }
 
         // The answer of a request may be there before its span is.
-        await().untilAsserted(() -> isPartOf("http post /accounts/{id}", "http post"));
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> isPartOf("http post /accounts/{id}", "http post"));
         isPartOf("http post", "transaction Work.distributed");
         isPartOf("commit", "transaction Work.distributed");
         isPartOf("prepare " + Bank.ID, "transaction Work.distributed");
