@@ -26,7 +26,10 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Starts a service in a class loader that lacks optional libraries. It must be safe, or must not start. */
+/**
+ * Tests that a service without optional libraries either works correctly or fails to start with a remedy. Each case
+ * runs in a class loader that lacks those libraries.
+ */
 @FullTierTest
 class MissingLibrariesTest {
 
@@ -92,7 +95,7 @@ class MissingLibrariesTest {
 
     @ParameterizedTest
     @MethodSource("missing")
-    void aServiceWithoutTheseLibrariesIsSafeOrSaysWhatItNeeds(String libraries, String expected) throws Exception {
+    void serviceWithoutOptionalLibrariesWorksOrFailsStartupNamingTheDependency(String libraries, String expected) throws Exception {
         Pattern absent = Pattern.compile(libraries);
         List<URL> classPath = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {

@@ -30,7 +30,7 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
-/** The guarantees of a consistent cache, whichever provider stores it. The cached value is whether an item exists. */
+/** Tests the guarantees of a consistent cache with any provider. The cached value is whether an item exists. */
 @Tag("R9")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class CacheContract {
@@ -125,7 +125,7 @@ abstract class CacheContract {
 
     @ParameterizedTest
     @MethodSource("changes")
-    void anEntryIsInvalidatedAtTheOutcomeAndNotBefore(Runnable change) {
+    void entryIsInvalidatedOnlyWhenTheTransactionCommits(Runnable change) {
         assertThat(read()).isFalse();
         service.abort(change);
         assertThat(read()).isFalse();
@@ -141,7 +141,7 @@ abstract class CacheContract {
 
     @ParameterizedTest
     @MethodSource("changes")
-    void aReaderThatLoadedBeforeTheCommitCannotStoreItsValue(Runnable change) {
+    void valueLoadedBeforeACommitIsNotServedFromTheCacheAfterwards(Runnable change) {
         CompletableFuture<Void> loaded = new CompletableFuture<>();
         CompletableFuture<Void> committed = new CompletableFuture<>();
         CompletableFuture<Boolean> slowReader = CompletableFuture.supplyAsync(
@@ -243,7 +243,7 @@ abstract class CacheContract {
     }
 
     @Test
-    void keysAreInvalidatedByTheirText() {
+    void keysMatchByTheirStringFormAndAKeyWithoutToStringIsRejected() {
         Cache cache = service.bean(CacheManager.class).getCache("items");
 
         assertThat(cache.get(1L, () -> "first")).isEqualTo("first");

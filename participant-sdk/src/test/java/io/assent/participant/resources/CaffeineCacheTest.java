@@ -16,7 +16,7 @@ import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** Runs the contract with Caffeine, and adds the cases that do not depend on the provider. */
+/** Tests {@link CacheContract} with Caffeine, and the cases that do not depend on the provider. */
 class CaffeineCacheTest extends CacheContract {
 
     private static final String NAMES = "assent.cache.names[0]=items";
@@ -55,7 +55,7 @@ class CaffeineCacheTest extends CacheContract {
     }
 
     @Test
-    void otherCachesAndTheManagersClassAreUnchanged() {
+    void unlistedCachesAndTheCacheManagerKeepTheirTypes() {
         assertThat(service.bean(CaffeineCacheManager.class).getCache("other")).isInstanceOf(CaffeineCache.class);
     }
 
@@ -80,17 +80,17 @@ class CaffeineCacheTest extends CacheContract {
     void anUnsuitableConfigurationFailsTheStartup() {
         List<Class<?>> caches = List.of(Caches.class);
 
-        assertThat(RunningService.refusal(List.of(), NAMES)).hasMessageContaining("no cache manager has it");
-        assertThat(RunningService.refusal(caches, NAMES, "test.caches=items")).hasMessageContaining("items-versions");
-        assertThat(RunningService.refusal(caches, NAMES, "test.spec=")).hasMessageContaining("never expire");
-        assertThat(RunningService.refusal(List.of(Caches.class, NotSynchronized.class), NAMES))
+        assertThat(RunningService.startupFailure(List.of(), NAMES)).hasMessageContaining("no cache manager has it");
+        assertThat(RunningService.startupFailure(caches, NAMES, "test.caches=items")).hasMessageContaining("items-versions");
+        assertThat(RunningService.startupFailure(caches, NAMES, "test.spec=")).hasMessageContaining("never expire");
+        assertThat(RunningService.startupFailure(List.of(Caches.class, NotSynchronized.class), NAMES))
                 .hasMessageContaining("NotSynchronized.find would never fill it");
-        assertThat(RunningService.refusal(List.of(Caches.class, EvictingInitiator.class), NAMES))
+        assertThat(RunningService.startupFailure(List.of(Caches.class, EvictingInitiator.class), NAMES))
                 .hasMessageContaining("EvictingInitiator.change would invalidate it after");
     }
 
     @Test
-    void withoutTheSdkAnEvictionFollowsTheLocalTransaction() {
+    void evictionFollowsTheLocalTransactionIfAssentIsDisabled() {
         try (RunningService local =
                 new RunningService(List.of(Items.class, Caches.class), NAMES, "assent.enabled=false")) {
             Items cached = local.bean(Items.class);

@@ -51,7 +51,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
-/** Spring Modulith's registry delivers an event if and only if its distributed transaction commits. */
+/** Tests that Spring Modulith delivers an event if and only if its distributed transaction commits. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)
 class EventPublicationTest {
@@ -141,7 +141,7 @@ class EventPublicationTest {
     }
 
     private void awaitReceived(String... ids) {
-        RunningService.soon().until(this::publications, List::isEmpty);
+        RunningService.eventually().until(this::publications, List::isEmpty);
         assertThat(listener.received()).containsExactlyInAnyOrder(ids);
     }
 
@@ -156,7 +156,7 @@ class EventPublicationTest {
 
     @ParameterizedTest
     @MethodSource("places")
-    void anInitiatorPublishesOnlyIfItCommitsAndRetainsNothingOtherwise(Consumer<Runnable> place) {
+    void initiatorsEventIsDeliveredOnCommitAndDiscardedOnAbort(Consumer<Runnable> place) {
         for (int i = 0; i < 20; i++) {
             service.abort(() -> place.accept(() -> publish("aborted")));
         }
@@ -179,11 +179,11 @@ class EventPublicationTest {
     private void awaitNothingInMemory() {
         Object registry = AopTestUtils.getUltimateTargetObject(service.bean(EventPublicationRegistry.class));
         Iterable<?> inMemory = (Iterable<?>) ReflectionTestUtils.getField(registry, "inProgress");
-        RunningService.soon().untilAsserted(() -> assertThat(inMemory).isEmpty());
+        RunningService.eventually().untilAsserted(() -> assertThat(inMemory).isEmpty());
     }
 
     @Test
-    void aCalledServicePublishesAfterTheOutcome() {
+    void calledServicesEventIsDeliveredOnlyAfterTheCommit() {
         RunningService.Call aborted = service.call(() -> service.work().shopBranch(() -> publish("aborted")));
         RunningService.Call committed = service.call(() -> service.work().shopBranch(() -> publish("committed")));
         assertThat(publications()).isEmpty();
@@ -207,7 +207,7 @@ class EventPublicationTest {
     }
 
     @Test
-    void anIndependentTransactionDecidesItsOwnEvents() {
+    void eventOfARequiresNewTransactionFollowsThatTransactionsOutcome() {
         Consumer<Runnable> independent = propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 
         service.abort(() -> service.work().shop(() -> independent.accept(() -> publish("independent"))));
@@ -227,7 +227,7 @@ class EventPublicationTest {
     }
 
     @Test
-    void aSavepointDoesNotDecideTheEventsOfItsUnit() {
+    void eventOfANestedTransactionFollowsTheDistributedOutcome() {
         Consumer<Runnable> savepoint = propagation(TransactionDefinition.PROPAGATION_NESTED);
 
         service.abort(() -> service.work().shop(() -> savepoint.accept(() -> publish("aborted"))));
@@ -238,13 +238,13 @@ class EventPublicationTest {
         }));
 
         // Spring keeps the after-commit callbacks of a savepoint that has rolled back, with or without the SDK.
-        RunningService.soon().until(listener::received, received -> received.contains("undone"));
+        RunningService.eventually().until(listener::received, received -> received.contains("undone"));
         awaitReceived("committed", "undone");
         awaitNothingInMemory();
     }
 
     @Test
-    void anAbortDoesNotMarkTheCommittedRowOfIndependentWorkAsFailed() {
+    void abortDoesNotMarkAnEventPublishedUnderNotSupportedAsFailed() {
         Sold event = new Sold("independent");
         service.abort(() -> {
             propagation(TransactionDefinition.PROPAGATION_NOT_SUPPORTED)
@@ -275,7 +275,7 @@ class EventPublicationTest {
     }
 
     @Test
-    void aRegistryInADatabaseThatIsNoParticipantIsRejected() {
+    void publishingFailsIfTheRegistrysDatabaseIsNotAParticipant() {
         try (RunningService other = new RunningService(List.of(Listener.class, RegistryElsewhere.class), MODULITH)) {
             Runnable publish = () -> other.context().publishEvent(new Sold("elsewhere"));
 
@@ -288,7 +288,7 @@ class EventPublicationTest {
     @Test
     void aFailedDeliveryIsResubmitted() {
         service.commit(() -> publish("failing"));
-        RunningService.soon().until(this::publications, List.of("FAILED")::equals);
+        RunningService.eventually().until(this::publications, List.of("FAILED")::equals);
 
         service.bean(FailedEventPublications.class).resubmit(ResubmissionOptions.defaults());
 
@@ -322,7 +322,7 @@ class EventPublicationTest {
             assertThat(received).isEmpty();
             new RunningService.Call(transaction, List.of(), restarted.bean(CoordinatorClient.class)).commit();
 
-            RunningService.soon().untilAsserted(() -> assertThat(received).containsOnly("recovered"));
+            RunningService.eventually().untilAsserted(() -> assertThat(received).containsOnly("recovered"));
         }
     }
 
@@ -332,7 +332,7 @@ class EventPublicationTest {
     }
 
     @Test
-    void aServiceThatWouldNotResubmitAfterACrashIsWarned(CapturedOutput output) {
+    void startupWarnsIfEventsWouldNotBeResubmittedAfterACrash(CapturedOutput output) {
         int before = output.length();
 
         new RunningService(List.of(), MODULITH).close();

@@ -73,7 +73,7 @@ class FileCallbackTest {
             CompletableFuture<Boolean> callbackSawFile = new CompletableFuture<>();
             // The file appears only after the callback has either begun to wait or run too early.
             service.bean(RunningService.Steps.class).next(ActionInterceptor.Step.CONFIRM, confirm -> {
-                RunningService.soon().until(() -> gate.isCallbackWaiting() || callbackSawFile.isDone());
+                RunningService.eventually().until(() -> gate.isCallbackWaiting() || callbackSawFile.isDone());
                 confirm.run();
             });
 

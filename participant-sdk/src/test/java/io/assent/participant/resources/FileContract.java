@@ -34,7 +34,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.dao.CannotAcquireLockException;
 
-/** The guarantees of transactional files that depend on the database, because it holds their locks. */
+/** Tests the guarantees of transactional files that depend on the database, which holds their locks. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FileContract {
 
@@ -128,7 +128,7 @@ abstract class FileContract {
     }
 
     @Test
-    void theFunctionOfAnUpdateWorksInTheBranch() {
+    void sqlInAFileUpdateFunctionCommitsAndRollsBackWithTheBranch() {
         Supplier<List<String>> rows = () ->
                 service.shop().queryForList("SELECT id FROM item WHERE id LIKE 'export%' ORDER BY id", String.class);
         Runnable export = () -> service.work().shop(() -> {
@@ -155,7 +155,7 @@ abstract class FileContract {
 
     @Test
     @Tag("R7")
-    void concurrentUpdatesLoseNothing() {
+    void concurrentUpdatesOfOneFileAreAllApplied() {
         Runnable append = () -> files.update(
                 "counter", old -> new byte[old.map(bytes -> bytes.length).orElse(0) + 1]);
         Runnable client = () -> {
@@ -194,7 +194,7 @@ abstract class FileContract {
     /** Waits for the journal's lock timeout of five seconds. */
     @Test
     @FullTierTest
-    void aLockTimeoutInTheJournalIsNotBlamedOnAnotherTransaction() throws SQLException {
+    void databaseLockTimeoutIsNotReportedAsAFileConflict() throws SQLException {
         try (Connection operator = service.shop().getDataSource().getConnection();
                 Statement statement = operator.createStatement()) {
             operator.setAutoCommit(false);
@@ -248,7 +248,7 @@ abstract class FileContract {
     }
 
     private void awaitOnly(List<RunningService.Call> calls) {
-        RunningService.soon()
+        RunningService.eventually()
                 .untilAsserted(() -> assertThat(service.actions())
                         .extracting(PendingAction::transaction)
                         .containsExactlyInAnyOrderElementsOf(calls.stream()
@@ -257,7 +257,7 @@ abstract class FileContract {
     }
 
     @Test
-    void aSecondChangeInOneTransactionIsRejectedAndTheFirstStands() {
+    void secondChangeOfAFileInOneTransactionIsRejectedAndTheFirstCommits() {
         service.commit(() -> {
             write("twice", "first");
             assertThatThrownBy(() -> write("twice", "second")).hasMessageContaining("Change each file once");

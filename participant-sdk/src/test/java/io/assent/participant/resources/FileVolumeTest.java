@@ -14,23 +14,23 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts services on different kinds of root directory. */
+/** Tests transactional files on different kinds of root directory. */
 class FileVolumeTest {
 
     @TempDir
     private Path root;
 
     @Test
-    void anInstanceWithAnotherVolumeDoesNotStart(@TempDir Path other) {
+    void startupFailsIfTheRootIsNotTheVolumeUsedBefore(@TempDir Path other) {
         String database = "spring.datasource.url=" + RunningService.newH2Database();
         new RunningService(List.of(), database, "assent.files.root=" + root).close();
 
-        assertThat(RunningService.refusal(List.of(), database, "assent.files.root=" + other))
+        assertThat(RunningService.startupFailure(List.of(), database, "assent.files.root=" + other))
                 .hasMessageContaining("is not the one that this participant has used before");
     }
 
     @Test
-    void withoutTheSdkFilesFollowTheLocalTransaction() throws IOException {
+    void filesFollowTheLocalTransactionIfAssentIsDisabled() throws IOException {
         try (RunningService service =
                 new RunningService(List.of(), "assent.enabled=false", "assent.files.root=" + root)) {
             TransactionalFiles files = service.bean(TransactionalFiles.class);
@@ -45,7 +45,7 @@ class FileVolumeTest {
 
     @Test
     @SystemTest
-    void aFullDiskIsANoVoteAndAnotherMountIsRejected() throws IOException {
+    void fullDiskCausesANoVoteAndAPathOnAnotherFileSystemIsRejected() throws IOException {
         mount(root);
         try (RunningService service = new RunningService(List.of(), "assent.files.root=" + root)) {
             TransactionalFiles files = service.bean(TransactionalFiles.class);

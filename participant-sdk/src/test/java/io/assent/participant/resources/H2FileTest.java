@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
-/** Runs the contract on H2, and adds the cases that do not depend on the database. */
+/** Tests {@link FileContract} on H2, and the cases that do not depend on the database. */
 class H2FileTest extends FileContract {
 
     @Override
@@ -90,7 +90,7 @@ class H2FileTest extends FileContract {
     }
 
     @Test
-    void aFailureToStageAbortsAlthoughItIsCaught() {
+    void failedFileWriteCausesANoVoteEvenIfTheExceptionIsCaught() {
         assertVotesNo(service, "large", 3_000_000, "max-size");
         assertVotesNo(service, "x".repeat(300), 1, "too long");
     }
@@ -136,7 +136,7 @@ class H2FileTest extends FileContract {
 
     @Test
     @Tag("R8")
-    void aDelayedRepetitionOfConfirmDoesNotDisturbALaterChange() {
+    void lateDuplicateConfirmDoesNotOverwriteALaterChange() {
         for (Runnable change : List.<Runnable>of(() -> write("repeated", "old"), () -> files.delete("repeated"))) {
             AtomicReference<Runnable> repetition = new AtomicReference<>();
             atNextConfirm(confirm -> {
@@ -157,12 +157,12 @@ class H2FileTest extends FileContract {
     }
 
     @Test
-    void aStagedFileThatHasDisappearedNeedsAnOperator() throws IOException {
+    void missingStagedFileMarksTheChangeAsFailedUntilAnOperatorRestoresTheFile() throws IOException {
         RunningService.Call call = stage("lost", "new");
         FileSystemUtils.deleteRecursively(staged(root).getFirst());
         call.commit();
 
-        RunningService.soon().until(() -> service.actions().getFirst().failed());
+        RunningService.eventually().until(() -> service.actions().getFirst().failed());
         assertThat(service.actions().getFirst().lastError()).contains("Restore the file manually");
         Files.writeString(root.resolve("lost"), "new");
         service.shop().update("UPDATE assent_action SET failed = 0");
@@ -180,7 +180,7 @@ class H2FileTest extends FileContract {
         Files.move(root.resolve(missing), root.resolve("elsewhere"));
         call.commit();
 
-        RunningService.soon()
+        RunningService.eventually()
                 .until(() -> service.actions().stream()
                                 .filter(action -> action.attempts() > 1)
                                 .count()
@@ -193,7 +193,7 @@ class H2FileTest extends FileContract {
 
     @Test
     @Tag("R8")
-    void cleanupRemovesOnlyDirectoriesWithoutAnAction() throws IOException {
+    void cleanupRemovesOnlyStagingDirectoriesWithoutAPendingChange() throws IOException {
         RunningService.Call call = stage("old", "pending");
         Path pending = staged(root).getFirst();
         Files.setLastModifiedTime(pending, FileTime.fromMillis(0));
@@ -203,7 +203,7 @@ class H2FileTest extends FileContract {
 
         service.bean(StagingArea.class).stop();
         service.bean(StagingArea.class).start();
-        RunningService.soon().until(() -> Files.notExists(orphan));
+        RunningService.eventually().until(() -> Files.notExists(orphan));
         call.commit();
 
         service.awaitActions();

@@ -20,7 +20,7 @@ import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Runs the contract with a Redis server, which persists its data across a kill. */
+/** Tests {@link CacheContract} with a Redis server whose data survives a kill. */
 @SystemTest
 class RedisCacheTest extends CacheContract {
 
@@ -68,7 +68,7 @@ class RedisCacheTest extends CacheContract {
         redis.kill();
 
         service.work().distributed(() -> items.evictAroundBranch(id, this::insert));
-        RunningService.soon().until(() -> service.actions().getFirst().lastError() != null);
+        RunningService.eventually().until(() -> service.actions().getFirst().lastError() != null);
         redis.start();
         service.awaitActions();
 
@@ -77,7 +77,7 @@ class RedisCacheTest extends CacheContract {
 
     @Test
     void aCacheWithoutATimeToLiveFailsTheStartup() {
-        assertThat(RunningService.refusal(
+        assertThat(RunningService.startupFailure(
                         List.of(Caches.class),
                         "assent.cache.names=items",
                         "test.port=" + redis.port(),

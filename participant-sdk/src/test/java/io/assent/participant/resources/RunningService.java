@@ -239,15 +239,15 @@ final class RunningService implements AutoCloseable {
     }
 
     void awaitActions() {
-        soon().until(this::actions, List::isEmpty);
+        eventually().until(this::actions, List::isEmpty);
     }
 
-    static ConditionFactory soon() {
+    static ConditionFactory eventually() {
         return await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5));
     }
 
     /** Returns the cause of a failure to start. */
-    static Throwable refusal(List<Class<?>> beans, String... properties) {
+    static Throwable startupFailure(List<Class<?>> beans, String... properties) {
         Throwable failure = catchThrowable(() -> new RunningService(beans, properties).close());
         assertThat(failure).isNotNull();
         return NestedExceptionUtils.getMostSpecificCause(failure);

@@ -29,7 +29,7 @@ import org.springframework.security.web.DefaultSecurityFilterChain;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.util.Assert;
 
-/** Several databases with Spring Security, after a failed rollback, and after a crash. */
+/** Tests a service that has two databases with Spring Security, after a failed rollback, and after a crash. */
 class SeveralDatabasesSetupTest {
 
     /** Makes the first rollback in the main database throw, as an application's decorator could. */
@@ -105,7 +105,7 @@ class SeveralDatabasesSetupTest {
     }
 
     @Test
-    void eachDatabaseRecoversItsOwnBranch(@TempDir Path directory) {
+    void eachDatabaseRecoversItsPreparedBranchAfterACrash(@TempDir Path directory) {
         String[] settings = {
             "spring.datasource.url=jdbc:h2:file:" + directory.resolve("shop"),
             "stock.jdbc-url=jdbc:h2:file:" + directory.resolve("stock"),
@@ -127,7 +127,7 @@ class SeveralDatabasesSetupTest {
             // The coordinator records the outcome, but sends no message.
             new RunningService.Call(transaction, List.of(), restarted.bean(CoordinatorClient.class)).commit();
 
-            RunningService.soon().until(() -> rows(restarted), List.of(1, 1)::equals);
+            RunningService.eventually().until(() -> rows(restarted), List.of(1, 1)::equals);
         }
     }
 

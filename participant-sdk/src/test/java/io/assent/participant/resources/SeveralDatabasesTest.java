@@ -45,7 +45,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
-/** Two databases of one service commit together, whichever way their transactions are arranged. */
+/** Tests that two databases of one service commit together, however their transactions are nested. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SeveralDatabasesTest {
 
@@ -162,7 +162,7 @@ class SeveralDatabasesTest {
 
     @ParameterizedTest
     @MethodSource("arrangements")
-    void anInitiatorCommitsBothOrNeither(Runnable arrangement) {
+    void initiatorCommitsBothDatabasesOrNeither(Runnable arrangement) {
         service.abort(arrangement);
         assertRows(0, 0);
 
@@ -172,7 +172,7 @@ class SeveralDatabasesTest {
 
     @ParameterizedTest
     @MethodSource("arrangements")
-    void aCalledServiceReportsBothBranches(Runnable arrangement) {
+    void calledServiceReportsOneBranchForEachDatabase(Runnable arrangement) {
         service.call(arrangement).abort();
         RunningService.Call call = service.call(arrangement);
         assertRows(0, 0);
@@ -236,7 +236,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void anActionIsRecordedInItsOwnDatabaseAndRunsOutsideBoth() {
+    void actionIsRecordedInTheInnerDatabaseAndReserveRunsOutsideBothBranches() {
         service.abort(() -> work.shop(() -> work.stock(() -> {
             service.bean(Actions.class).run(service.bean(Audit.class), "audited");
             assertThat(service.stock().queryForList("SELECT * FROM assent_action_result"))
@@ -248,7 +248,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void ambiguousArrangementsAreRejected() {
+    void writeWithoutAWritableBranchOfItsOwnDatabaseIsRejected() {
         TransactionTemplate unsupported =
                 new TransactionTemplate(service.context().getBean("stockManager", PlatformTransactionManager.class));
         unsupported.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
@@ -278,7 +278,7 @@ class SeveralDatabasesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void anAttemptThatUsedBothDatabasesIsNotRetriedInHalf(boolean outerIsRetried) {
+    void retryIsRejectedAndAbortsIfTheFailedAttemptUsedBothDatabases(boolean outerIsRetried) {
         AtomicInteger attempts = new AtomicInteger();
         Runnable attempt = all(
                 () -> work.shop(this::sell),
@@ -327,12 +327,12 @@ class SeveralDatabasesTest {
         assertThat(events).isEmpty();
         call.commit();
 
-        RunningService.soon()
+        RunningService.eventually()
                 .untilAsserted(() -> assertThat(events).containsExactlyInAnyOrder("before", "inner", "after"));
     }
 
     @Test
-    void theOuterBranchCountsAsWaitingForCallsFromTheInnerOne() {
+    void bothBranchesAreListedAsWaitingWhileTheirTransactionsAreNested() {
         service.commit(() -> work.shop(() -> {
             work.stock(() -> assertThat(TransactionContext.current().waiting()).containsExactly("shop", "stock"));
             assertThat(TransactionContext.current().waiting()).containsExactly("shop");
@@ -351,7 +351,7 @@ class SeveralDatabasesTest {
                 "transaction-manager=missing|there is no bean named"
             })
     void aWrongSettingFailsTheStartup(String setting, String cause) {
-        assertThat(RunningService.refusal(List.of(), "assent.participant.databases.stock." + setting))
+        assertThat(RunningService.startupFailure(List.of(), "assent.participant.databases.stock." + setting))
                 .hasMessageContaining(cause);
     }
 }

@@ -18,7 +18,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ScriptUtils;
 
-/** The current SDK completes the actions and staged files that the first format of the journal has left. */
+/** Tests that the SDK completes actions and staged files that were stored in the journal's first format. */
 class StoredActionsTest {
 
     @TempDir
@@ -46,7 +46,7 @@ class StoredActionsTest {
     }
 
     @Test
-    void pendingChangesOfFilesAndCachesComplete() throws IOException, SQLException {
+    void completesFileAndCacheChangesStoredInTheFirstJournalFormat() throws IOException, SQLException {
         String url = RunningService.newH2Database();
         try (Connection connection = DatabaseServer.connect(url)) {
             ScriptUtils.executeSqlScript(connection, new ClassPathResource("stored/actions.sql"));

@@ -45,7 +45,7 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Spring Data JPA on two databases, with one {@code @EnableJpaRepositories} and one transaction manager for each. */
+/** Tests Spring Data JPA on two databases, each with its own repositories and transaction manager. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TwoPersistenceUnitsTest {
 
@@ -206,7 +206,7 @@ class TwoPersistenceUnitsTest {
         }
     }
 
-    /** Who runs a method of the outer database: the initiator, or a service that it calls. */
+    /** The role of the service that runs the outer database's method. */
     enum Role {
         INITIATOR,
         CALLED,
@@ -344,7 +344,7 @@ class TwoPersistenceUnitsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void anInitiatorAbortsIfItNeverSavesAnEntityOfTheOtherDatabase(boolean insideShop) {
+    void initiatorAbortsIfAnEntityOfTheOtherDatabaseIsModifiedButNotSaved(boolean insideShop) {
         Database outer = insideShop ? shop() : stock();
         Database inner = insideShop ? stock() : shop();
         inner.save();
@@ -374,7 +374,7 @@ class TwoPersistenceUnitsTest {
 
     @ParameterizedTest
     @MethodSource("arrangements")
-    void aCaughtFailureOfIndependentWorkLeavesBothBranchesIntact(Role role, Database outer, Database inner) {
+    void caughtFailureOfRequiresNewWorkLeavesBothBranchesIntact(Role role, Database outer, Database inner) {
         Runnable innerFails = caught(inner.methods()::requiresNew, inner);
         Runnable outerFails = caught(outer.methods()::requiresNew, outer);
         Runnable nested = () -> inner.methods().required(all(inner::save, outerFails, innerFails, inner::save));
@@ -388,7 +388,7 @@ class TwoPersistenceUnitsTest {
 
     @ParameterizedTest
     @MethodSource("arrangements")
-    void onlyIndependentWorkSurvivesAnAbort(Role role, Database outer, Database inner) {
+    void onlyRequiresNewWorkSurvivesAnAbort(Role role, Database outer, Database inner) {
         Runnable independent = all(
                 () -> inner.methods().requiresNew(inner::save),
                 () -> outer.methods().requiresNew(outer::save));
@@ -407,7 +407,7 @@ class TwoPersistenceUnitsTest {
     }
 
     @Test
-    void theRequestsPersistenceContextServesUnitsInsideAnotherDatabasesBranch() {
+    void openSessionInViewSeesWritesNestedInAnotherDatabasesBranch() {
         Database shop = shop();
 
         call(Role.CALLED_WITH_OPEN_SESSION, () -> {

@@ -8,13 +8,10 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * A database server that runs as long as the tests of this process, one of each kind for all of them. It listens on a free
- * port of 127.0.0.1 and can be killed.
- */
+/** A database server that all tests in this JVM share. It listens on a free port of 127.0.0.1 and can be killed. */
 public abstract class DatabaseServer {
 
-    /** The user of all databases: an ordinary one, who owns them. */
+    /** The unprivileged user that owns all test databases. */
     public static final String USER = "service";
 
     public static final String PASSWORD = "its secret & more";
@@ -43,7 +40,7 @@ public abstract class DatabaseServer {
         return MySqlServer.shared();
     }
 
-    /** Makes an empty database; returns its JDBC URL. */
+    /** Creates an empty database and returns its JDBC URL. */
     public final String newDatabase() {
         String name = "test" + DATABASES.incrementAndGet();
         create(name).forEach(this::administer);
@@ -56,10 +53,10 @@ public abstract class DatabaseServer {
     /** Statements that create a database for the {@link #USER}. */
     abstract List<String> create(String database);
 
-    /** A connection that may do everything. */
+    /** Opens a connection as the administrator. */
     abstract Connection administrator() throws SQLException;
 
-    /** Runs a statement that may do everything. */
+    /** Runs a statement as the administrator. */
     public final void administer(String statement) {
         try (Connection connection = administrator();
                 Statement run = connection.createStatement()) {
@@ -69,7 +66,7 @@ public abstract class DatabaseServer {
         }
     }
 
-    /** Has the server end the session of this connection, as if its host had gone. */
+    /** Terminates this connection's session on the server, as if the client's host had failed. */
     public void endSession(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet id = statement.executeQuery(sessionId())) {
@@ -78,16 +75,16 @@ public abstract class DatabaseServer {
         }
     }
 
-    /** The query that tells the number of a session. */
+    /** Returns the query for the ID of the current session. */
     abstract String sessionId();
 
-    /** The statement that ends the session with this number. */
+    /** Returns the statement that terminates the session with this ID. */
     abstract String endSession(long id);
 
     /** Kills the server with all its processes (SIGKILL) and starts it again on the same port. */
     public abstract void crash();
 
-    /** A connection of the {@link #USER} past all pools. */
+    /** Opens an unpooled connection as {@link #USER}. */
     public static Connection connect(String url) throws SQLException {
         return DriverManager.getConnection(url, USER, PASSWORD);
     }

@@ -19,7 +19,7 @@ import org.h2.tools.Server;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
-/** H2 in a process of its own. Its databases belong to whoever connects first. */
+/** An H2 server in a separate process. The first user that connects to a database owns it. */
 final class H2Server extends DatabaseServer {
 
     private static final Duration START = Duration.ofMinutes(2);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.dao.DataAccessResourceFailureException;
 
-/** The stated limits of retry delays, tasks, branches and backlogs. */
+/** Tests the limits on retry delays, tasks, actions per branch and backlogs. */
 class ActionLimitsTest {
 
     private static final TransactionId TRANSACTION = mock(TransactionId.class);
@@ -50,13 +50,13 @@ class ActionLimitsTest {
     }
 
     @Test
-    void branchRunsALimitedNumberOfActions() {
+    void rejectsMoreThan1000ActionsInOneBranch() {
         IntStream.range(0, ActionWorker.MAX_ACTIONS_PER_BRANCH).forEach(i -> worker.admit(TRANSACTION, "payment"));
         assertThatThrownBy(() -> worker.admit(TRANSACTION, "payment")).hasMessageContaining("at most 1000 actions");
     }
 
     @Test
-    void fullBacklogRejectsOnlyItsHandlerAndOutlastsAFailedScan() {
+    void rejectsActionsOnlyForTheHandlerWithAFullBacklogEvenAfterAFailedScan() {
         when(journal.backlogs())
                 .thenReturn(List.of(new Backlog("payment", ActionWorker.MAX_BACKLOG - 1, 1, Instant.EPOCH)))
                 .thenThrow(new DataAccessResourceFailureException("The database is down"));

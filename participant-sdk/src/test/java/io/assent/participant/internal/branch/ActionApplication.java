@@ -164,7 +164,7 @@ class ActionApplication {
         return new Notification(steps, actions);
     }
 
-    /** Makes steps of the journal's methods, such as {@code after-writeIntent}, with the transaction as the subject. */
+    /** Exposes the journal's methods as steps, such as {@code after-writeIntent}, keyed by transaction. */
     @Bean
     static BeanPostProcessor journalSteps() {
         return new BeanPostProcessor() {

@@ -34,12 +34,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** The guarantees of actions (rules R1 to R6) that depend on the database. */
+/** Tests the guarantees of actions (rules R1 to R6) that depend on the database. */
 abstract class ActionContract extends ActionFixture {
 
     @ParameterizedTest
     @EnumSource
-    void confirmsAfterTheCommitAndBeforeTheAcknowledgement(Protocol protocol) {
+    void confirmsTheActionAfterTheCommitAndBeforeTheAcknowledgement(Protocol protocol) {
         TransactionId transaction = coordinator.transaction(protocol);
         Member member = payIn(transaction);
         assertThat(member.onePhase()).isFalse();
@@ -48,7 +48,7 @@ abstract class ActionContract extends ActionFixture {
         awaitPostponement(transaction);
         assertThat(calls(transaction)).containsExactly("reserve");
 
-        assertThat(sendUntilAnswered(bank, commit(transaction, member)).type()).isEqualTo("ACK");
+        assertThat(sendUntilReplied(bank, commit(transaction, member)).type()).isEqualTo("ACK");
 
         assertThat(calls(transaction)).containsExactly("reserve", "confirm");
         assertThat(pending(transaction)).isEmpty();
@@ -57,9 +57,9 @@ abstract class ActionContract extends ActionFixture {
 
     @ParameterizedTest
     @EnumSource
-    void cancelsAfterThePreparedBranchRollsBack(Protocol protocol) {
+    void cancelsTheActionAfterThePreparedBranchRollsBack(Protocol protocol) {
         TransactionId transaction = coordinator.transaction(protocol);
-        assertThat(sendUntilAnswered(bank, prepare(transaction, payIn(transaction)))
+        assertThat(sendUntilReplied(bank, prepare(transaction, payIn(transaction)))
                         .vote())
                 .isEqualTo("YES");
         abortFully(transaction);
@@ -69,7 +69,7 @@ abstract class ActionContract extends ActionFixture {
 
     @Test
     @Tag("R1")
-    void intentIsVisibleToOthersBeforeReserveRunsOutsideAllTransactions() {
+    void persistsTheActionBeforeReserveAndRunsReserveOutsideAnyTransaction() {
         TransactionId transaction = coordinator.transaction();
         List<Object> seen = new ArrayList<>();
         ActionSteps.once("before-reserve", transaction, () -> {
@@ -96,7 +96,7 @@ abstract class ActionContract extends ActionFixture {
     void cancelsFailedAndUndoneActionsOfACommittedBranch(Protocol protocol) {
         TransactionId transaction = coordinator.transaction(protocol);
         ActionSteps.fail("after-reserve", transaction + "-failed");
-        Bank.Answer answer = inBranch(transaction, () -> {
+        Bank.Response response = inBranch(transaction, () -> {
             assertThat(catchThrowable(() -> pay(transaction + "-failed"))).hasMessage("The provider is unavailable");
             Connection connection = DataSourceUtils.getConnection(bank.bean(DataSource.class));
             var savepoint = connection.setSavepoint();
@@ -104,7 +104,7 @@ abstract class ActionContract extends ActionFixture {
             connection.rollback(savepoint);
             return pay(transaction);
         });
-        commitFully(transaction, answer.member());
+        commitFully(transaction, response.member());
         awaitCompletion(transaction);
 
         assertThat(calls(transaction + "-failed")).containsExactly("reserve", "cancel");
@@ -113,7 +113,7 @@ abstract class ActionContract extends ActionFixture {
     }
 
     @Test
-    void abortDuringReserveWaitsForItAndRejectsFurtherActions() {
+    void abortDuringReserveDefersCancelAndRejectsFurtherActions() {
         TransactionId transaction = coordinator.transaction();
         ActionSteps.once("before-reserve", transaction, () -> {
             bank.branches().abort(transaction);
@@ -135,10 +135,10 @@ abstract class ActionContract extends ActionFixture {
     void branchVotesNoIfTheCallerIgnoresAFailureToStoreTheResult() {
         TransactionId transaction = coordinator.transaction();
         ActionSteps.fail("after-writeResult", transaction);
-        Bank.Answer answer = inBranch(
+        Bank.Response response = inBranch(
                 transaction, () -> catchThrowable(() -> pay(transaction)).getMessage());
 
-        assertThat(answer.member().vote()).isEqualTo(Vote.NO);
+        assertThat(response.member().vote()).isEqualTo(Vote.NO);
         awaitCompletion(transaction);
         assertThat(calls(transaction)).containsExactly("reserve", "cancel");
     }
@@ -159,12 +159,12 @@ abstract class ActionContract extends ActionFixture {
         assertThat(send(commit(transaction, member))).isEmpty();
 
         ActionSteps.repair("before-confirm", transaction);
-        assertThat(sendUntilAnswered(bank, commit(transaction, member)).type()).isEqualTo("ACK");
+        assertThat(sendUntilReplied(bank, commit(transaction, member)).type()).isEqualTo("ACK");
         assertThat(calls(transaction)).containsExactly("reserve", "confirm");
     }
 
     @Test
-    void permanentFailureIsAHazardUntilAnOperatorRetriesIt() {
+    void permanentConfirmFailureIsReportedAsHeuristicAndRetriedOnlyByAnOperator() {
         TransactionId transaction = coordinator.transaction();
         ActionSteps.always("before-confirm", transaction, () -> {
             throw new PermanentActionException("The hold has expired: \0é" + "x".repeat(1000));
@@ -172,7 +172,7 @@ abstract class ActionContract extends ActionFixture {
         Member member = payIn(transaction);
         prepareFully(transaction, member);
 
-        ReplyForm reply = sendUntilAnswered(bank, commit(transaction, member));
+        ReplyForm reply = sendUntilReplied(bank, commit(transaction, member));
         assertThat(List.of(reply.type(), reply.kind())).containsExactly("HEURISTIC", "HAZARD");
         PendingAction failed = pending(transaction).getFirst();
         assertThat(failed.lastError()).contains("The hold has expired").hasSize(500);
@@ -190,7 +190,7 @@ abstract class ActionContract extends ActionFixture {
 
     @Test
     @Tag("R5")
-    void completesActionsWhoseBranchRowsTheHorizonHasDeleted() {
+    void completesActionsAfterTheirBranchRecordsHaveExpired() {
         TransactionId committed = coordinator.transaction();
         TransactionId aborted = coordinator.transaction();
         ActionSteps.fail("before-confirm", committed);
@@ -215,7 +215,7 @@ abstract class ActionContract extends ActionFixture {
 
     @Test
     @Tag("R4")
-    void confirmsIfTheBranchCommitsAfterAWorkerHasSeenNoResult() {
+    void confirmsIfTheBranchCommitsJustAfterAWorkerReadTheActionAsUncommitted() {
         TransactionId transaction = coordinator.transaction();
         Member member = payIn(transaction);
         prepareFully(transaction, member);
@@ -232,7 +232,7 @@ abstract class ActionContract extends ActionFixture {
 
     @Test
     @Tag("R3")
-    void cancelsOnlyTheLostActionIfARepeatedCallOpensANewBranchDuringTheProbe() throws Exception {
+    void cancelsOnlyTheLostBranchsActionIfARetriedCallOpensANewBranch() throws Exception {
         TransactionId transaction = coordinator.transaction();
         CompletableFuture<Member> repeated = new CompletableFuture<>();
         ActionSteps.once("after-hasBranchEnded", transaction, () -> repeated.complete(payIn(transaction)));
@@ -248,22 +248,22 @@ abstract class ActionContract extends ActionFixture {
     }
 
     @Test
-    void recordsIntentsWhileAllConnectionsOfBothPoolsAreInUse() throws Exception {
+    void runsActionsWhileBothConnectionPoolsAreExhausted() throws Exception {
         List<TransactionId> transactions =
                 Stream.generate(coordinator::transaction).limit(CONNECTIONS).toList();
         CyclicBarrier allOpen = new CyclicBarrier(CONNECTIONS);
         List<Connection> applicationPool = new ArrayList<>();
-        List<Future<Bank.Answer>> answers = new ArrayList<>();
+        List<Future<Bank.Response>> responses = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             while (applicationPool.size() < 10) {
                 applicationPool.add(bank.bean(DataSource.class).getConnection());
             }
-            transactions.forEach(transaction -> answers.add(threads.submit(() -> inBranch(transaction, () -> {
+            transactions.forEach(transaction -> responses.add(threads.submit(() -> inBranch(transaction, () -> {
                 allOpen.await(60, TimeUnit.SECONDS);
                 return pay(transaction);
             }))));
             for (int i = 0; i < CONNECTIONS; i++) {
-                commitFully(transactions.get(i), answers.get(i).get().member());
+                commitFully(transactions.get(i), responses.get(i).get().member());
             }
         } finally {
             for (Connection connection : applicationPool) {
@@ -275,20 +275,20 @@ abstract class ActionContract extends ActionFixture {
     }
 
     @Test
-    void runsInTheInitiatorsOwnBranchWithAndWithoutALocalTransaction() throws Exception {
+    void initiatorRunsActionsInItsOwnBranchWithAndWithoutALocalTransaction() throws Exception {
         TransactionId transaction = coordinator.transaction();
-        coordinator.begins(transaction);
-        coordinator.answersCommits(transaction);
+        coordinator.stubBegin(transaction);
+        coordinator.stubCommit(transaction);
         ActionSteps.fail("after-reserve", transaction + "-failed");
         bank.work().distributed(() -> {
             assertThat(catchThrowable(() -> pay(transaction + "-failed"))).hasMessage("The provider is unavailable");
             bank.bean(ActionApplication.Notification.class).send(transaction + "-direct");
             return bank.work().required(() -> pay(transaction));
         });
-        assertThat(coordinator.committed(transaction).at("/branches/0/vote").asString())
+        assertThat(coordinator.commitRequest(transaction).at("/branches/0/vote").asString())
                 .isEqualTo("YES");
         Member member = bank.bean(ParticipantIdentity.class).memberVotingNo().member();
-        assertThat(sendUntilAnswered(bank, commit(transaction, member)).type()).isEqualTo("ACK");
+        assertThat(sendUntilReplied(bank, commit(transaction, member)).type()).isEqualTo("ACK");
         awaitCompletion(transaction);
 
         assertThat(calls(transaction + "-failed")).containsExactly("reserve", "cancel");

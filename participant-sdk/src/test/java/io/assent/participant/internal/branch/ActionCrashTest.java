@@ -36,15 +36,16 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Stops one action at every step under every protocol, kills the process, and checks the calls that follow. A paused
- * instance first recovers the branches by looking up their outcomes. Another one then finds the actions by its scan.
+ * Tests that every action is confirmed or cancelled after a crash. It stops one action at every step under every
+ * protocol, and kills the process. A paused instance first recovers the branches by looking up their outcomes. Another
+ * instance then finds the actions by its scan.
  */
 class ActionCrashTest {
 
     /** How far the coordinator has taken the transaction at the time of the kill, and how it decides. */
     private enum Progress {
         CALL_RUNNING,
-        CALL_ANSWERED,
+        CALL_COMPLETED,
         PREPARED_THEN_ABORTED,
         PREPARED_THEN_COMMITTED,
         PRE_COMMITTED,
@@ -68,7 +69,7 @@ class ActionCrashTest {
             new Point(Progress.CALL_RUNNING, "after-writeIntent", "cancel"),
             new Point(Progress.CALL_RUNNING, "after-reserve", "reserve cancel"),
             new Point(Progress.CALL_RUNNING, "after-writeResult", "reserve cancel"),
-            new Point(Progress.CALL_ANSWERED, NO_STEP, "reserve cancel"),
+            new Point(Progress.CALL_COMPLETED, NO_STEP, "reserve cancel"),
             new Point(Progress.PREPARED_THEN_ABORTED, NO_STEP, "reserve cancel"),
             new Point(Progress.PREPARED_THEN_COMMITTED, NO_STEP, "reserve confirm"),
             new Point(Progress.PRE_COMMITTED, NO_STEP, "reserve confirm"),
@@ -105,25 +106,25 @@ class ActionCrashTest {
 
     @Test
     @SystemTest
-    void onPostgres() {
+    void actionsFollowTheOutcomeAfterACrashAtAnyStepOnPostgres() {
         crashAtEveryStep(DatabaseServer.postgres().newDatabase());
     }
 
     @Test
     @FullTierTest
-    void onH2() {
+    void actionsFollowTheOutcomeAfterACrashAtAnyStepOnH2() {
         crashAtEveryStep(null);
     }
 
     @Test
     @FullTierTest
-    void onMariaDb() {
+    void actionsFollowTheOutcomeAfterACrashAtAnyStepOnMariaDb() {
         crashAtEveryStep(DatabaseServer.mariaDb().newDatabase());
     }
 
     @Test
     @FullTierTest
-    void onMySql() {
+    void actionsFollowTheOutcomeAfterACrashAtAnyStepOnMySql() {
         crashAtEveryStep(DatabaseServer.mySql().newDatabase());
     }
 
@@ -148,7 +149,7 @@ class ActionCrashTest {
 
         for (Case next : cases) {
             String outcome = next.point().calls().endsWith("confirm") ? "COMMITTED" : "ABORTED";
-            coordinator.knowsOutcome(next.transaction(), Bank.ID, outcome);
+            coordinator.stubOutcome(next.transaction(), Bank.ID, outcome);
         }
         String[] settings = ActionApplication.settings(
                 folder, serverUrl, ActionApplication.WITHOUT_JPA, "assent.actions.paused=true");
@@ -234,7 +235,7 @@ class ActionCrashTest {
             return Optional.empty();
         }
         Member member = BankProcess.member(call.join());
-        if (progress != Progress.CALL_ANSWERED) {
+        if (progress != Progress.CALL_COMPLETED) {
             assertThat(coordinator
                             .send(endpoint(), prepare(transaction, member))
                             .orElseThrow()

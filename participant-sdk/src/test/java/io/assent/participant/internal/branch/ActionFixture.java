@@ -93,42 +93,42 @@ abstract class ActionFixture {
         return bank.bean(Actions.class).run(bank.bean(Payment.class), Charge.of(order));
     }
 
-    Bank.Answer inBranch(TransactionId transaction, Callable<?> work) {
+    Bank.Response inBranch(TransactionId transaction, Callable<?> work) {
         return bank.call(transaction, () -> bank.work().branch(work));
     }
 
     /** Runs one action, whose order is the transaction ID. */
     Member payIn(TransactionId transaction) {
-        Bank.Answer answer = inBranch(transaction, () -> pay(transaction));
-        assertThat(answer.status()).as(answer.body()).isEqualTo(200);
-        return answer.member();
+        Bank.Response response = inBranch(transaction, () -> pay(transaction));
+        assertThat(response.status()).as(response.body()).isEqualTo(200);
+        return response.member();
     }
 
     Optional<ReplyForm> send(Message message) {
         return coordinator.send(bank.endpoint(), message);
     }
 
-    ReplyForm sendUntilAnswered(Bank instance, Message message) {
+    ReplyForm sendUntilReplied(Bank instance, Message message) {
         return await().until(() -> coordinator.send(instance.endpoint(), message), Optional::isPresent)
                 .orElseThrow();
     }
 
     /** Takes the branch to the last step before COMMIT. */
     void prepareFully(TransactionId transaction, Member member) {
-        assertThat(sendUntilAnswered(bank, prepare(transaction, member)).vote()).isEqualTo("YES");
+        assertThat(sendUntilReplied(bank, prepare(transaction, member)).vote()).isEqualTo("YES");
         if (transaction.protocol().preCommits()) {
             Message preCommit = new Message.PreCommit(transaction, Bank.ID, transaction.birthTerm(), List.of(member));
-            assertThat(sendUntilAnswered(bank, preCommit).type()).isEqualTo("ACK");
+            assertThat(sendUntilReplied(bank, preCommit).type()).isEqualTo("ACK");
         }
     }
 
     void commitFully(TransactionId transaction, Member member) {
         prepareFully(transaction, member);
-        assertThat(sendUntilAnswered(bank, commit(transaction, member)).type()).isEqualTo("ACK");
+        assertThat(sendUntilReplied(bank, commit(transaction, member)).type()).isEqualTo("ACK");
     }
 
     void abortFully(TransactionId transaction) {
-        assertThat(sendUntilAnswered(bank, abort(transaction, Bank.ID)).type()).isEqualTo("ACK");
+        assertThat(sendUntilReplied(bank, abort(transaction, Bank.ID)).type()).isEqualTo("ACK");
     }
 
     List<PendingAction> pending(TransactionId transaction) {
@@ -158,7 +158,7 @@ abstract class ActionFixture {
         assertThat(pending(transaction).getFirst().attempts()).isZero();
     }
 
-    /** Writes what a crash leaves of an action whose branch was lost before it had a tombstone. */
+    /** Inserts the journal row that remains when a crash loses a branch before it has a tombstone. */
     void leaveIntent(TransactionId transaction, String handler, String order) {
         jdbc().update(
                         "INSERT INTO assent_action (transaction_id, action_id, handler_name, argument_json, created_at,"

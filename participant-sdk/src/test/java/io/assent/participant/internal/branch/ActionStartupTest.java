@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 
-/** Who creates the tables of actions, and which configurations are rejected. */
+/** Tests the creation of the action tables, and the configurations that fail the startup. */
 @SystemTest
 class ActionStartupTest {
 
@@ -34,7 +34,7 @@ class ActionStartupTest {
     }
 
     @Test
-    void tablesExistOnlyForHandlersAndMayComeFromAMigration() {
+    void actionTablesAreRequiredOnlyWithHandlersAndMayComeFromAMigration() {
         try (Bank plain = start(WithoutHandlers.class)) {
             assertThat(plain.count("information_schema.tables WHERE table_name LIKE 'ASSENT_ACTION%'"))
                     .isZero();
@@ -61,7 +61,7 @@ class ActionStartupTest {
     }
 
     @Test
-    void embeddedJournalRejectsAFallbackUrl() {
+    void startupFailsWithAFallbackUrlIfActionsAreStoredInEmbeddedH2() {
         assertThatThrownBy(() -> start(ActionApplication.class, "assent.participant.fallback-url=http://127.0.0.1:1"))
                 .rootCause()
                 .hasMessageStartingWith("Actions are stored in an embedded H2 database");

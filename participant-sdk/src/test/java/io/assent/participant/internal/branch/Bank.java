@@ -29,7 +29,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 
-/** A running service with a participant, an H2 database in a file, and a web server of its own. */
+/** A running participant service with a file-based H2 database and its own web server. */
 final class Bank implements AutoCloseable {
 
     static final String ID = "bank-a";
@@ -45,8 +45,8 @@ final class Bank implements AutoCloseable {
     }
 
     /**
-     * Starts one on a database in this folder; {@code more} are further properties, as {@code name=value}, and those
-     * without a value are left out.
+     * Starts a service on a database in this folder. {@code more} has further properties as {@code name=value}. An
+     * empty value removes the property.
      */
     static Bank start(FakeCoordinator coordinator, Path folder, String... more) {
         return start(coordinator, folder, BankApplication.class, more);
@@ -130,8 +130,8 @@ final class Bank implements AutoCloseable {
         return url() + "/assent/v1/branches";
     }
 
-    /** An answer to a business call. */
-    record Answer(HttpResponse<String> http) {
+    /** The response to a business call. */
+    record Response(HttpResponse<String> http) {
         int status() {
             return http.statusCode();
         }
@@ -154,8 +154,8 @@ final class Bank implements AutoCloseable {
         }
     }
 
-    /** Calls the service in a transaction; it does this. */
-    Answer call(TransactionId transaction, Callable<?> script, String... headers) {
+    /** Makes a business call in the transaction. The service runs the script as its controller method. */
+    Response call(TransactionId transaction, Callable<?> script, String... headers) {
         List<String> all =
                 new ArrayList<>(List.of("Assent-Transaction", transaction.toString(), "Assent-Timeout", "PT30S"));
         all.addAll(List.of(headers));
@@ -163,8 +163,8 @@ final class Bank implements AutoCloseable {
     }
 
     /** Posts to this path in a transaction. */
-    Answer post(String path, TransactionId transaction) {
-        return new Answer(coordinator.exchange(HttpRequest.newBuilder(URI.create(url() + path))
+    Response post(String path, TransactionId transaction) {
+        return new Response(coordinator.exchange(HttpRequest.newBuilder(URI.create(url() + path))
                 .timeout(Duration.ofSeconds(60))
                 .header("Assent-Transaction", transaction.toString())
                 .POST(HttpRequest.BodyPublishers.noBody())
@@ -172,7 +172,7 @@ final class Bank implements AutoCloseable {
     }
 
     /** Calls the service with these headers only. */
-    Answer callPlain(Callable<?> script, String... headers) {
+    Response callPlain(Callable<?> script, String... headers) {
         String name = UUID.randomUUID().toString();
         bean(BankApplication.Calls.class).put(name, script);
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url() + "/calls/" + name))
@@ -181,16 +181,16 @@ final class Bank implements AutoCloseable {
         if (headers.length > 0) {
             request.headers(headers);
         }
-        return new Answer(coordinator.exchange(request.build()));
+        return new Response(coordinator.exchange(request.build()));
     }
 
-    /** On the thread of a request: sends what there is of its answer. */
-    void flushAnswer() throws IOException {
+    /** Flushes the response of the current thread's request. */
+    void flushResponse() throws IOException {
         ServletRequestAttributes request = (ServletRequestAttributes) RequestContextHolder.currentRequestAttributes();
         request.getResponse().flushBuffer();
     }
 
-    /** The header that names the live branch which the caller knows. */
+    /** Returns the header with which a caller continues the member's branch, followed by further headers. */
     static String[] known(Member member, String... more) {
         List<String> headers = new ArrayList<>(
                 List.of("Assent-Branches", "\"" + member.participant() + "\";token=\"" + member.token() + "\""));
@@ -198,7 +198,7 @@ final class Bank implements AutoCloseable {
         return headers.toArray(String[]::new);
     }
 
-    /** What a connection of its own sees, past the pools and the SDK. */
+    /** Counts rows on a separate connection that bypasses the pools and the SDK. */
     long count(String query) {
         return count(database, query);
     }
@@ -218,8 +218,8 @@ final class Bank implements AutoCloseable {
         return count("account WHERE id = '" + account + "'") == 1;
     }
 
-    /** Whether the row of the branch says this: C or A. */
-    boolean fact(TransactionId transaction, String fact) {
+    /** Returns whether the branch has a record with this state: C for committed, or A for aborted. */
+    boolean hasRecord(TransactionId transaction, String fact) {
         return count("assent_branch WHERE transaction_id = '" + transaction + "' AND fact = '" + fact + "'") == 1;
     }
 

@@ -28,7 +28,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A service as a user would write it, but that each test says what its methods do. */
+/** A typical participant application whose annotated methods run code that each test supplies. */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 @EnableJpaRepositories(considerNestedRepositories = true)
@@ -118,7 +118,7 @@ class BankApplication {
         }
     }
 
-    /** What the next calls of the controller do. */
+    /** The scripts that the controller runs, by name. */
     static class Calls {
         private final Map<String, Callable<?>> scripts = new ConcurrentHashMap<>();
 
@@ -161,7 +161,7 @@ class BankApplication {
         }
     }
 
-    /** Data access in both styles. */
+    /** Accesses accounts through JDBC and JPA. */
     static class Accounts {
         private final JdbcTemplate jdbc;
         private final @Nullable EntityManager entities;
@@ -199,7 +199,7 @@ class BankApplication {
     /** Data access by Spring Data. */
     interface AccountRepository extends JpaRepository<Account, String> {}
 
-    /** Money. */
+    /** A bank account. */
     @Entity(name = "Account")
     static class Account {
         @Id
@@ -207,7 +207,7 @@ class BankApplication {
 
         int balance;
 
-        /** Loaded when it is looked at. */
+        /** Loaded lazily. */
         @ElementCollection
         Set<String> owners = new HashSet<>();
     }

@@ -23,7 +23,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.web.server.servlet.context.ServletWebServerApplicationContext;
 
-/** The service in a process of its own, which can be killed. */
+/** Runs {@link BankApplication} in a separate process, which a test can kill. */
 final class BankProcess implements AutoCloseable {
 
     private static final String READY = "BANK LISTENS ON ";
@@ -38,7 +38,7 @@ final class BankProcess implements AutoCloseable {
         this.url = url;
     }
 
-    /** The process: its arguments are properties. */
+    /** Runs the service. The arguments are properties. */
     public static void main(String[] arguments) {
         ServletWebServerApplicationContext context =
                 (ServletWebServerApplicationContext) new SpringApplicationBuilder(BankApplication.class)
@@ -64,21 +64,21 @@ final class BankProcess implements AutoCloseable {
 
     private static String awaitPort(Process process) throws IOException {
         BufferedReader output = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
-        StringBuilder said = new StringBuilder();
+        StringBuilder startupLog = new StringBuilder();
         for (String line = output.readLine(); line != null; line = output.readLine()) {
-            said.append(line).append('\n');
+            startupLog.append(line).append('\n');
             if (line.startsWith(READY)) {
                 Thread.ofVirtual().start(() -> drain(output));
                 return line.substring(READY.length());
             }
         }
-        throw new IllegalStateException("The process ended before it listened:\n" + said);
+        throw new IllegalStateException("The process ended before it listened:\n" + startupLog);
     }
 
     private static void drain(BufferedReader output) {
         try {
             while (output.readLine() != null) {
-                // What it says after its start is of no interest, but must not fill the pipe.
+                // Discard the output, so that it does not fill the pipe.
             }
         } catch (IOException e) {
             // The process was killed, and its pipe closed under us.
@@ -100,24 +100,24 @@ final class BankProcess implements AutoCloseable {
                 .build());
     }
 
-    static Member member(HttpResponse<String> answer) {
-        return BranchField.read(answer.headers().allValues("Assent-Branch"))
+    static Member member(HttpResponse<String> response) {
+        return BranchField.read(response.headers().allValues("Assent-Branch"))
                 .getFirst()
                 .member();
     }
 
-    /** SIGKILL: nothing that is not durable survives. */
+    /** Sends SIGKILL and waits for the process to exit. */
     void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }
 
-    /** SIGTERM. */
-    void askToEnd() {
+    /** Sends SIGTERM. */
+    void terminate() {
         process.destroy();
     }
 
-    /** Whether it ended in time. */
-    boolean awaitEnd() throws InterruptedException {
+    /** Returns whether the process exits within two minutes. */
+    boolean awaitExit() throws InterruptedException {
         return process.waitFor(120, TimeUnit.SECONDS);
     }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Business calls and their branch, over real HTTP: what the caller and the coordinator see of it. */
+/** Tests over HTTP how business calls open and continue a branch, as the caller and the coordinator see it. */
 class BranchCallTest {
 
     @RegisterExtension
@@ -47,15 +47,15 @@ class BranchCallTest {
         return coordinator.send(bank.endpoint(), message).orElseThrow();
     }
 
-    private static void assertProblem(Bank.Answer answer, ProblemType type) {
-        assertThat(answer.body()).contains(type.urn());
-        assertThat(answer.status()).isEqualTo(type.status());
-        assertThat(answer.http().headers().firstValue("Content-Type")).hasValue("application/problem+json");
+    private static void assertProblem(Bank.Response response, ProblemType type) {
+        assertThat(response.body()).contains(type.urn());
+        assertThat(response.status()).isEqualTo(type.status());
+        assertThat(response.http().headers().firstValue("Content-Type")).hasValue("application/problem+json");
     }
 
     @Test
-    void jpaAndJdbcOverTwoCallsCommitTogetherWhenTheCoordinatorSaysSo() {
-        Bank.Answer first = bank.call(
+    void jpaAndJdbcWritesOfTwoCallsBecomeVisibleTogetherOnCommit() {
+        Bank.Response first = bank.call(
                 transaction, () -> bank.work().branch(() -> bank.accounts().persist(account)));
         Member member = first.member();
         assertThat(member.calls()).isEqualTo(1);
@@ -63,7 +63,7 @@ class BranchCallTest {
         assertThat(member.onePhase()).isTrue();
         assertThat(member.protocols()).containsExactly(Protocol.TWO_PHASE, Protocol.THREE_PHASE, Protocol.PAXOS_COMMIT);
 
-        Bank.Answer second = bank.call(
+        Bank.Response second = bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     assertThat(bank.accounts().exists(account)).isTrue();
@@ -81,25 +81,25 @@ class BranchCallTest {
         assertThat(send(commit(transaction, second.member())).type()).isEqualTo("ACK");
         assertThat(bank.committed(account)).isTrue();
         assertThat(bank.committed(account + "-jdbc")).isTrue();
-        assertThat(bank.fact(transaction, "C")).isTrue();
+        assertThat(bank.hasRecord(transaction, "C")).isTrue();
         assertThat(bank.branches().find(transaction)).isEmpty();
     }
 
     @Test
-    void abortRollsBackAndLeavesATombstoneThatRefusesLaterWorkAndALatePrepare() {
+    void abortedBranchRollsBackAndRejectsLaterCallsAndPrepare() {
         Member member = bank.call(transaction, insertInBranch()).member();
         assertThat(send(abort(transaction, Bank.ID)).type()).isEqualTo("ACK");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(bank.committed(account)).isFalse();
 
         assertThat(send(prepare(transaction, member)).vote()).isEqualTo("NO");
-        Bank.Answer late = bank.call(transaction, insertInBranch());
+        Bank.Response late = bank.call(transaction, insertInBranch());
         assertProblem(late, ProblemType.TRANSACTION_OVER);
         assertThat(late.members()).isEmpty();
     }
 
     @Test
-    void callsOfOneRequestCountOnceWhateverRunsInside() {
+    void severalBranchMethodsInOneRequestCountAsOneCall() {
         Member member = bank.call(transaction, () -> {
                     bank.work().branch(() -> bank.accounts().insert(account));
                     bank.work().branch(() -> bank.work().branch(() -> 0));
@@ -113,16 +113,16 @@ class BranchCallTest {
     }
 
     @Test
-    void aPrepareThatSpeaksOfOtherWorkGetsNo() {
+    void votesNoIfPrepareHasADifferentCallCount() {
         Member member = bank.call(transaction, insertInBranch()).member();
         assertThat(send(prepare(transaction, member.withWork(member.token(), 2)))
                         .vote())
                 .isEqualTo("NO");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 
     @Test
-    void theOnlyBranchCommitsInOnePhase() {
+    void onePhaseCommitCommitsTheBranchAndIsIdempotent() {
         Member member = bank.call(transaction, insertInBranch()).member();
         assertThat(send(commitOnePhase(transaction, member)).outcome()).isEqualTo("COMMITTED");
         assertThat(bank.committed(account)).isTrue();
@@ -130,13 +130,13 @@ class BranchCallTest {
     }
 
     @Test
-    void aBranchThatOnlyReadVotesReadOnlyAndLeavesNothing() {
-        Bank.Answer answer = bank.call(
+    void readOnlyBranchVotesReadOnlyAndPersistsNoRecord() {
+        Bank.Response response = bank.call(
                 transaction,
                 () -> bank.work().readOnlyBranch(() -> bank.accounts().exists(account)));
-        assertThat(answer.body()).isEqualTo("false");
-        assertThat(answer.member().onePhase()).isFalse();
-        assertThat(send(prepare(transaction, answer.member())).vote()).isEqualTo("READ_ONLY");
+        assertThat(response.body()).isEqualTo("false");
+        assertThat(response.member().onePhase()).isFalse();
+        assertThat(send(prepare(transaction, response.member())).vote()).isEqualTo("READ_ONLY");
         assertThat(bank.count("assent_branch WHERE transaction_id = '" + transaction + "'"))
                 .isZero();
         assertThat(bank.branches().find(transaction)).isEmpty();
@@ -149,11 +149,11 @@ class BranchCallTest {
                         () -> bank.work().readOnlyBranch(() -> bank.accounts().insert(account)))
                 .member();
         assertThat(send(prepare(transaction, member)).vote()).isEqualTo("NO");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 
     @Test
-    void aWritingCallAfterAReadOnlyOneWritesTheRowOfTheBranch() {
+    void writingCallAfterAReadOnlyCallVotesYesAndPersistsACommitRecord() {
         Member member = bank.call(
                         transaction,
                         () -> bank.work().readOnlyBranch(() -> bank.accounts().exists(account)))
@@ -162,26 +162,26 @@ class BranchCallTest {
         assertThat(member.onePhase()).isTrue();
         assertThat(send(prepare(transaction, member)).vote()).isEqualTo("YES");
         assertThat(send(commit(transaction, member)).type()).isEqualTo("ACK");
-        assertThat(bank.fact(transaction, "C")).isTrue();
+        assertThat(bank.hasRecord(transaction, "C")).isTrue();
     }
 
     @Test
-    void anExceptionRollsTheBranchBackAndTheErrorAnswerSaysNo() {
-        Bank.Answer answer = bank.call(
+    void exceptionRollsTheBranchBackAndTheErrorResponseCarriesANoVote() {
+        Bank.Response response = bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     bank.accounts().insert(account);
                     throw new IllegalStateException("no money");
                 }));
-        assertThat(answer.status()).isEqualTo(500);
-        assertThat(answer.member().vote()).isEqualTo(Vote.NO);
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(response.status()).isEqualTo(500);
+        assertThat(response.member().vote()).isEqualTo(Vote.NO);
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(bank.committed(account)).isFalse();
     }
 
     @Test
-    void rollbackFollowsTheRulesOfTheAnnotation() {
-        Bank.Answer kept = bank.call(
+    void rollbackForAndNoRollbackForDecideWhetherAnExceptionRollsBack() {
+        Bank.Response kept = bank.call(
                 transaction,
                 () -> bank.work().branchWithRules(() -> {
                     bank.accounts().insert(account);
@@ -192,7 +192,7 @@ class BranchCallTest {
         assertThat(send(prepare(transaction, kept.member())).vote()).isEqualTo("YES");
         send(abort(transaction, Bank.ID));
 
-        Bank.Answer rolledBack = bank.call(
+        Bank.Response rolledBack = bank.call(
                 coordinator.transaction(),
                 () -> bank.work().branchWithRules(() -> {
                     throw new InterruptedException("listed");
@@ -201,31 +201,31 @@ class BranchCallTest {
     }
 
     @Test
-    void aBranchWithoutATransactionIsRefused() {
-        Bank.Answer answer = bank.callPlain(insertInBranch());
-        assertProblem(answer, ProblemType.TRANSACTION_REQUIRED);
+    void branchMethodRejectsARequestWithoutATransaction() {
+        Bank.Response response = bank.callPlain(insertInBranch());
+        assertProblem(response, ProblemType.TRANSACTION_REQUIRED);
         assertThat(bank.committed(account)).isFalse();
     }
 
     @Test
-    void aBranchWithoutATransactionMayBeALocalTransaction() {
-        Bank.Answer answer = bank.callPlain(
+    void branchMethodWithOutsideLocalCommitsLocallyWithoutATransaction() {
+        Bank.Response response = bank.callPlain(
                 () -> bank.work().branchOrLocal(() -> bank.accounts().insert(account)));
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.members()).isEmpty();
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.members()).isEmpty();
         assertThat(bank.committed(account)).isTrue();
     }
 
     @Test
-    void aLiveBranchThatTheCallerKnowsAndThatIsNotHereIsLost() {
-        Bank.Answer answer =
+    void callWithAnUnknownBranchTokenIsRejectedAsBranchLost() {
+        Bank.Response response =
                 bank.call(transaction, insertInBranch(), "Assent-Branches", "\"" + Bank.ID + "\";token=\"gone\"");
-        assertProblem(answer, ProblemType.BRANCH_LOST);
-        assertThat(answer.members()).isEmpty();
+        assertProblem(response, ProblemType.BRANCH_LOST);
+        assertThat(response.members()).isEmpty();
     }
 
     @Test
-    void aPreparedBranchTakesNoMoreWork() {
+    void preparedBranchRejectsFurtherCalls() {
         Member member = bank.call(transaction, insertInBranch()).member();
         send(prepare(transaction, member));
         assertProblem(bank.call(transaction, insertInBranch(), Bank.known(member)), ProblemType.BRANCH_PREPARED);
@@ -234,7 +234,7 @@ class BranchCallTest {
     }
 
     @Test
-    void theRowHeldByAnotherConnectionMeansThatTheBranchIsElsewhere() throws Exception {
+    void callIsRejectedWhileAnotherConnectionLocksTheBranchRecord() throws Exception {
         try (Connection other = DriverManager.getConnection(
                         "jdbc:h2:file:" + RUNNING.folder().resolve("bank"), "sa", "");
                 Statement statement = other.createStatement()) {
@@ -248,7 +248,7 @@ class BranchCallTest {
     }
 
     @Test
-    void theLastCallMayPrepareBeforeItAnswers() {
+    void callWithThePrepareHeaderReturnsAYesVoteInItsResponse() {
         Member member = bank.call(transaction, insertInBranch(), "Assent-Prepare", "now")
                 .member();
         assertThat(member.vote()).isEqualTo(Vote.YES);
@@ -258,12 +258,12 @@ class BranchCallTest {
     }
 
     @Test
-    void aCallAfterTheLastOneIsRejectedAndLeavesTheEarlierWorkIntact() {
+    void callAfterAnEarlyYesVoteIsRejectedAndTheEarlierWorkStillCommits() {
         Member member = bank.call(transaction, insertInBranch(), "Assent-Prepare", "now")
                 .member();
         Callable<Object> more = () -> bank.work().branch(() -> bank.accounts().insert(account + "-late"));
 
-        Bank.Answer late = bank.call(transaction, more, Bank.known(member));
+        Bank.Response late = bank.call(transaction, more, Bank.known(member));
         assertProblem(late, ProblemType.BRANCH_PREPARED);
         assertThat(late.body()).contains("LastCall.mark");
         // A caller that has not seen the first response, such as another service.
@@ -275,19 +275,19 @@ class BranchCallTest {
     }
 
     @Test
-    void aCallAfterALastOneThatOnlyReadIsRejected() {
+    void callAfterAnEarlyReadOnlyVoteIsRejected() {
         Member member = bank.call(transaction, () -> bank.work().readOnlyBranch(() -> 0), "Assent-Prepare", "now")
                 .member();
         assertThat(member.vote()).isEqualTo(Vote.READ_ONLY);
 
-        Bank.Answer late = bank.call(transaction, insertInBranch(), Bank.known(member));
+        Bank.Response late = bank.call(transaction, insertInBranch(), Bank.known(member));
         assertProblem(late, ProblemType.BRANCH_LOST);
         assertThat(late.body()).contains("LastCall.mark");
         assertThat(bank.committed(account)).isFalse();
     }
 
     @Test
-    void strangersCannotHaveABranchPreparedByTheirHeaders() {
+    void prepareHeaderIsIgnoredForATransactionOfAnUnknownCluster() {
         try (FakeCoordinator stranger = new FakeCoordinator(12)) {
             TransactionId foreign = stranger.transaction();
             Member member = bank.call(foreign, insertInBranch(), "Assent-Prepare", "now")
@@ -300,17 +300,17 @@ class BranchCallTest {
 
     @ParameterizedTest
     @EnumSource(Protocol.class)
-    void everyProtocolIsSpoken(Protocol protocol) {
+    void responseListsAllProtocolsAsSupported(Protocol protocol) {
         TransactionId other = coordinator.transaction(protocol);
         assertThat(bank.call(other, insertInBranch()).member().protocols()).containsExactly(Protocol.values());
         send(abort(other, Bank.ID));
     }
 
     @Test
-    void aSecondCallWaitsForTheFirst() throws Exception {
+    void concurrentCallWaitsForTheRunningCallAndSeesItsWrites() throws Exception {
         CountDownLatch inside = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
-        CompletableFuture<Bank.Answer> first = CompletableFuture.supplyAsync(() -> bank.call(
+        CompletableFuture<Bank.Response> first = CompletableFuture.supplyAsync(() -> bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     bank.accounts().insert(account);
@@ -319,7 +319,7 @@ class BranchCallTest {
                 })));
         assertThat(inside.await(60, TimeUnit.SECONDS)).isTrue();
         CompletableFuture<Thread> secondThread = new CompletableFuture<>();
-        CompletableFuture<Bank.Answer> second = CompletableFuture.supplyAsync(
+        CompletableFuture<Bank.Response> second = CompletableFuture.supplyAsync(
                 () -> bank.call(transaction, () -> {
                     secondThread.complete(Thread.currentThread());
                     return bank.work().branch(() -> bank.accounts().exists(account));
@@ -338,17 +338,17 @@ class BranchCallTest {
     }
 
     @Test
-    void aSecondCallWaitsNoLongerThanTheTransactionLives() throws Exception {
+    void callThatWaitsForARunningCallIsRejectedAtTheDeadline() throws Exception {
         CountDownLatch inside = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
-        CompletableFuture<Bank.Answer> first = CompletableFuture.supplyAsync(() -> bank.call(
+        CompletableFuture<Bank.Response> first = CompletableFuture.supplyAsync(() -> bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     inside.countDown();
                     return go.await(60, TimeUnit.SECONDS);
                 })));
         assertThat(inside.await(60, TimeUnit.SECONDS)).isTrue();
-        Bank.Answer second = bank.callPlain(
+        Bank.Response second = bank.callPlain(
                 insertInBranch(), "Assent-Transaction", transaction.toString(), "Assent-Timeout", "PT0.2S");
         assertProblem(second, ProblemType.TRANSACTION_OVER);
         go.countDown();

@@ -11,19 +11,19 @@ import org.hibernate.cache.spi.support.StorageAccess;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 
-/** The smallest second-level cache that Hibernate works with: its regions are maps. */
+/** A minimal second-level cache for Hibernate, whose regions are maps. */
 public final class CachingRegions extends RegionFactoryTemplate {
 
     private static final long serialVersionUID = 1L;
 
     @Override
     protected void prepareForUse(SessionFactoryOptions settings, Map<String, Object> properties) {
-        // Maps need nothing.
+        // There is nothing to set up.
     }
 
     @Override
     protected void releaseFromUse() {
-        // Nor do they hold anything.
+        // There is nothing to release.
     }
 
     @Override

@@ -8,7 +8,7 @@ import org.springframework.boot.data.jpa.test.autoconfigure.DataJpaTest;
 import org.springframework.boot.jpa.test.autoconfigure.TestEntityManager;
 import org.springframework.test.context.ContextConfiguration;
 
-/** A service's tests of its repositories stay as they are: they need neither coordinators nor a network. */
+/** Tests that an application's {@code @DataJpaTest} needs neither coordinators nor a network. */
 @DataJpaTest(
         properties = {
             "assent.participant.id=bank-a",

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The coordinator's side over real HTTP: it sends messages as it is told, and answers look-ups as it is told. */
+/** A scripted coordinator that sends protocol messages over HTTP and serves stubbed REST responses. */
 final class FakeCoordinator implements AutoCloseable {
 
     static final JsonMapper JSON = JsonMapper.builder()
@@ -59,12 +59,12 @@ final class FakeCoordinator implements AutoCloseable {
     private final long incarnation;
     private final Map<TransactionId, LookupAnswer.Item> outcomes = new ConcurrentHashMap<>();
 
-    /** One that tells its group, enlists and aborts, and knows no outcome. */
+    /** Starts a coordinator that reports its group and accepts enlistments and aborts. Lookups are not stubbed. */
     FakeCoordinator(long incarnation) {
         this.incarnation = incarnation;
         server.start();
-        enlistsAll();
-        answersAborts();
+        stubEnlistments();
+        stubAborts();
         server.stubFor(WireMock.get(urlPathEqualTo("/v1/cluster"))
                 .willReturn(json(new ClusterView(
                         List.of(),
@@ -77,8 +77,8 @@ final class FakeCoordinator implements AutoCloseable {
         }
     }
 
-    /** Every branch is enlisted that a participant, or who calls it, asks for. */
-    private void enlistsAll() {
+    /** Accepts every request to enlist a branch. */
+    private void stubEnlistments() {
         server.stubFor(WireMock.post(WireMock.urlPathMatching("/v1/transactions/[0-9a-v]{40}/branches"))
                 .willReturn(json(new BranchView("any", "", null, "WORKING", null, 0, null))));
     }
@@ -87,7 +87,7 @@ final class FakeCoordinator implements AutoCloseable {
         return "http://127.0.0.1:" + server.port();
     }
 
-    /** A transaction of this coordinator's incarnation. */
+    /** Returns a new transaction ID of this coordinator's incarnation. */
     TransactionId transaction() {
         return transaction(Protocol.TWO_PHASE);
     }
@@ -97,21 +97,21 @@ final class FakeCoordinator implements AutoCloseable {
                 new TransactionId.Birth(0, incarnation, TERM, SEQUENCE.incrementAndGet()), protocol, 5, KEY);
     }
 
-    /** Look-ups of this branch answer so from now on; those of branches that nobody spoke of are not answered. */
-    void knowsOutcome(TransactionId transaction, String participant, String outcome) {
+    /** Adds this outcome to all later lookup responses. */
+    void stubOutcome(TransactionId transaction, String participant, String outcome) {
         outcomes.put(transaction, new LookupAnswer.Item(transaction.toString(), participant, outcome));
         server.stubFor(WireMock.post(urlPathEqualTo("/v1/outcomes/lookup"))
                 .willReturn(json(new LookupAnswer(List.copyOf(outcomes.values()), List.of()))));
     }
 
     /** Lookups report this horizon, and no outcome, from now on. */
-    void knowsHorizon(String horizon) {
+    void stubHorizon(String horizon) {
         server.stubFor(WireMock.post(urlPathEqualTo("/v1/outcomes/lookup"))
                 .willReturn(json(new LookupAnswer(List.of(), List.of(horizon)))));
     }
 
-    /** The next begin gives this transaction. */
-    void begins(TransactionId transaction) {
+    /** Returns this transaction for later begin requests, and clears the recorded requests. */
+    void stubBegin(TransactionId transaction) {
         server.resetRequests();
         server.stubFor(WireMock.post(urlPathEqualTo("/v1/transactions"))
                 .willReturn(aResponse()
@@ -120,8 +120,8 @@ final class FakeCoordinator implements AutoCloseable {
                         .withBody(view(transaction, "ACTIVE", "null"))));
     }
 
-    /** Commit of this transaction is granted. */
-    void answersCommits(TransactionId transaction) {
+    /** Responds to commit requests for this transaction with COMMITTED. */
+    void stubCommit(TransactionId transaction) {
         server.stubFor(WireMock.post(urlPathEqualTo("/v1/transactions/" + transaction + "/commit"))
                 .willReturn(aResponse()
                         .withHeader("Content-Type", "application/json")
@@ -133,33 +133,33 @@ final class FakeCoordinator implements AutoCloseable {
                 + outcome + ",\"heuristics\":[],\"branches\":[],\"group\":0,\"term\":3}";
     }
 
-    /** Body of the request to commit this transaction. */
-    JsonNode committed(TransactionId transaction) {
+    /** Returns the body of the first commit request for this transaction. */
+    JsonNode commitRequest(TransactionId transaction) {
         return JSON.readTree(
                 server.findAll(WireMock.postRequestedFor(urlPathEqualTo("/v1/transactions/" + transaction + "/commit")))
                         .getFirst()
                         .getBodyAsString());
     }
 
-    int lookups() {
+    int lookupCount() {
         return server.findAll(WireMock.postRequestedFor(urlPathEqualTo("/v1/outcomes/lookup")))
                 .size();
     }
 
-    int begun() {
+    int beginRequestCount() {
         return server.findAll(WireMock.postRequestedFor(urlPathEqualTo("/v1/transactions")))
                 .size();
     }
 
-    /** Whoever asks for abort gets it from now on. */
-    void answersAborts() {
+    /** Responds to every abort request with ABORTED. */
+    void stubAborts() {
         server.stubFor(WireMock.post(WireMock.urlPathMatching("/v1/transactions/[0-9a-v]{40}/abort"))
                 .willReturn(aResponse()
                         .withHeader("Content-Type", "application/json")
                         .withBody(view(transaction(), "ABORTED", "\"ABORTED\""))));
     }
 
-    int abortsAsked(TransactionId transaction) {
+    int abortRequestCount(TransactionId transaction) {
         return server.findAll(WireMock.postRequestedFor(urlPathEqualTo("/v1/transactions/" + transaction + "/abort")))
                 .size();
     }
@@ -192,7 +192,7 @@ final class FakeCoordinator implements AutoCloseable {
         return new Message.Inquire(transaction, participant, TERM, fence, null);
     }
 
-    /** Sends one message; returns the reply, or empty when it is left without one. */
+    /** Sends one message and returns its reply, if there is one. */
     Optional<ReplyForm> send(String endpoint, Message message) {
         return send(endpoint, List.of(), message).replies().stream()
                 .flatMap(List::stream)
@@ -203,16 +203,16 @@ final class FakeCoordinator implements AutoCloseable {
     Batch send(String endpoint, List<String> horizons, Message... messages) {
         List<MessageForm> forms =
                 Arrays.stream(messages).map(m -> MessageForm.of(m, 0)).toList();
-        HttpResponse<String> answer = post(endpoint, JSON.writeValueAsString(new MessageBatch(forms, horizons)), null);
-        if (answer.statusCode() != 200) {
-            throw new AssertionError("status " + answer.statusCode() + ": " + answer.body());
+        HttpResponse<String> response = post(endpoint, JSON.writeValueAsString(new MessageBatch(forms, horizons)), null);
+        if (response.statusCode() != 200) {
+            throw new AssertionError("status " + response.statusCode() + ": " + response.body());
         }
-        return new Batch(JSON.readValue(answer.body(), ReplyBatch.class));
+        return new Batch(JSON.readValue(response.body(), ReplyBatch.class));
     }
 
-    record Batch(ReplyBatch answer) {
+    record Batch(ReplyBatch response) {
         Optional<List<ReplyForm>> replies() {
-            return Optional.ofNullable(answer.replies());
+            return Optional.ofNullable(response.replies());
         }
     }
 

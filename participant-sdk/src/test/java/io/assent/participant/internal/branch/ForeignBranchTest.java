@@ -1,6 +1,6 @@
 package io.assent.participant.internal.branch;
 
-import static io.assent.participant.internal.branch.RecoveryEndTest.stub;
+import static io.assent.participant.internal.branch.RecoveryShutdownTest.stub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -22,7 +22,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** What the database lists as prepared, and no coordinator that the participant knows has begun: a lost or edited ledger. */
+/**
+ * Tests the recovery of a prepared branch whose transaction none of the configured coordinators began, as after the
+ * loss or an edit of the ledger.
+ */
 @ExtendWith(OutputCaptureExtension.class)
 class ForeignBranchTest {
 
@@ -30,18 +33,18 @@ class ForeignBranchTest {
     private final AtomicInteger listings = new AtomicInteger();
 
     @Test
-    void nobodyEndsItAndAnOperatorIsToldSoOnce(CapturedOutput output) {
+    void preparedBranchOfAnUnknownClusterIsLeftInDoubtAndReportedOnce(CapturedOutput output) {
         BranchResource resource = stub(BranchResource.class, "prepared", () -> {
             listings.incrementAndGet();
             return Set.of(transaction);
         });
         Ledger ledger = stub(Ledger.class, "", () -> false);
-        AtomicBoolean away = new AtomicBoolean(true);
+        AtomicBoolean unreachable = new AtomicBoolean(true);
         AtomicReference<List<ClusterView.Group>> groups =
                 new AtomicReference<>(List.of(new ClusterView.Group(transaction.group(), null, null, 0, List.of())));
         CoordinatorClient coordinators = stub(CoordinatorClient.class, "", () -> {
-            if (away.get()) {
-                throw new CoordinatorUnavailableException("nobody answers", null);
+            if (unreachable.get()) {
+                throw new CoordinatorUnavailableException("no coordinator responds", null);
             }
             return new ClusterView(List.of(), groups.get(), "accept");
         });
@@ -59,11 +62,11 @@ class ForeignBranchTest {
         try {
             await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > 5);
             assertThat(notices.count(Notice.FOREIGN_IN_DOUBT))
-                    .as("told while nobody says whose it is")
+                    .as("while no coordinator responds")
                     .isZero();
-            away.set(false);
-            int whileAway = listings.get();
-            await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > whileAway + 5);
+            unreachable.set(false);
+            int whileUnreachable = listings.get();
+            await().atMost(Duration.ofSeconds(60)).until(() -> listings.get() > whileUnreachable + 5);
             assertThat(notices.count(Notice.FOREIGN_IN_DOUBT))
                     .as("while the incarnation of the transaction's group is unknown")
                     .isZero();

@@ -29,7 +29,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.transaction.IllegalTransactionStateException;
 
-/** Runs the contract on H2 with JPA, and adds the cases that do not depend on the database. */
+/** Tests {@link ActionContract} on H2 with JPA, and the cases that do not depend on the database. */
 class H2ActionTest extends ActionContract {
 
     @Override
@@ -55,7 +55,7 @@ class H2ActionTest extends ActionContract {
     }
 
     @Test
-    void rejectsCallersOutsideAWritingBranch() {
+    void rejectsAnActionOutsideAWritingBranch() {
         BankApplication.Work work = bank.work();
         Callable<?> pay = () -> pay("rejected");
         String independent = "in work that is independent of the distributed transaction";
@@ -80,7 +80,7 @@ class H2ActionTest extends ActionContract {
     }
 
     @Test
-    void rejectsUnusableHandlersAndArguments() {
+    void rejectsAHandlerThatIsNotABeanAndANullOrOversizedArgument() {
         Actions actions = bank.bean(Actions.class);
         Payment payment = bank.bean(Payment.class);
 
@@ -96,11 +96,11 @@ class H2ActionTest extends ActionContract {
     }
 
     @Test
-    void oversizedResultIsCancelled() {
+    void oversizedResultCancelsTheActionAndVotesNo() {
         TransactionId transaction = coordinator.transaction();
-        Bank.Answer answer = inBranch(transaction, () -> pay(transaction + "-oversized"));
+        Bank.Response response = inBranch(transaction, () -> pay(transaction + "-oversized"));
 
-        assertThat(answer.member().vote()).isEqualTo(Vote.NO);
+        assertThat(response.member().vote()).isEqualTo(Vote.NO);
         assertThat(bank.branches().abortReason(transaction).orElseThrow()).contains("the limit is 65536");
         awaitCompletion(transaction);
         assertThat(calls(transaction + "-oversized")).containsExactly("reserve", "cancel");
@@ -108,7 +108,7 @@ class H2ActionTest extends ActionContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"assent_action", "assent_action_result"})
-    void keepsBothRowsIfOneCannotBeDeleted(String table) {
+    void retriesConfirmAndNeverCancelsIfAJournalRowCannotBeDeleted(String table) {
         TransactionId transaction = coordinator.transaction();
         jdbc().execute("CREATE TABLE pin (t CHAR(40), a CHAR(36), FOREIGN KEY (t, a) REFERENCES " + table + ")");
         ActionSteps.once(
@@ -129,7 +129,7 @@ class H2ActionTest extends ActionContract {
     }
 
     @Test
-    void hangingHandlerIsLimitedAndDoesNotDelayAnother() {
+    void hangingHandlerStaysWithinItsConcurrencyLimitAndDoesNotBlockOtherHandlers() {
         TransactionId hanging = coordinator.transaction();
         TransactionId unaffected = coordinator.transaction();
         CompletableFuture<Void> released = new CompletableFuture<>();
@@ -142,10 +142,10 @@ class H2ActionTest extends ActionContract {
         abortFully(hanging);
         await().until(() -> started.get() >= 2);
 
-        Bank.Answer answer = inBranch(
+        Bank.Response response = inBranch(
                 unaffected,
                 () -> bank.bean(ActionApplication.Notification.class).send(unaffected.toString()));
-        commitFully(unaffected, answer.member());
+        commitFully(unaffected, response.member());
 
         assertThat(started).hasValue(2);
         released.complete(null);

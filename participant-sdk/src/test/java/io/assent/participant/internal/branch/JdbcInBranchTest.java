@@ -33,7 +33,10 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A service with two databases and Spring's JDBC transaction manager: only one of them belongs to the participant. */
+/**
+ * Tests branches with Spring's JDBC transaction manager. The service has two databases, and only one belongs to the
+ * participant.
+ */
 @Tag("P10")
 class JdbcInBranchTest {
 
@@ -153,17 +156,17 @@ class JdbcInBranchTest {
     }
 
     @Test
-    void aSecondDataSourceInsideABranchIsRefusedByName() {
+    void useOfAnotherDataSourceInABranchFailsWithItsBeanName() {
         JdbcTemplate reports = new JdbcTemplate(bank.context().getBean("reports", DataSource.class));
         assertThat(failureOf(() -> bank.work().branch(() -> reports.queryForObject("SELECT 1", Integer.class))))
                 .isInstanceOf(WorkOutsideBranchException.class)
                 .hasMessageContaining("\"reports\"");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(reports.queryForObject("SELECT 1", Integer.class)).isEqualTo(1);
     }
 
     @Test
-    void aTransactionOfAnotherManagerInsideABranchIsRefusedByName() {
+    void useOfAnotherTransactionManagerInABranchFailsWithItsBeanName() {
         TransactionTemplate reports =
                 new TransactionTemplate(bank.context().getBean("reportsTransactions", JdbcTransactionManager.class));
         assertThat(failureOf(() -> bank.work().branch(() -> reports.execute(status -> 0))))
@@ -172,13 +175,13 @@ class JdbcInBranchTest {
     }
 
     @Test
-    void aManagerOfAnotherDataSourceCannotMakeABranch() {
+    void branchMethodWithTheManagerOfAnotherDataSourceIsRejected() {
         assertThat(failureOf(() -> bank.bean(OtherDatabaseWork.class).branch(() -> insert(""))))
                 .rootCause()
                 .isInstanceOf(WorkOutsideBranchException.class)
                 .hasMessageContaining("\"reports\"");
         assertThat(bank.committed(account)).isFalse();
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 
     /** Shortens the wait for an exhausted pool. A short pool setting would also limit the opening of connections. */
@@ -189,13 +192,13 @@ class JdbcInBranchTest {
     }
 
     @Test
-    void whenAllConnectionsForBranchesAreTakenACallIsRefusedAndTheTransactionCanOnlyAbort() {
+    void callFailsWith503AndANoVoteWhenTheBranchPoolIsExhausted() {
         shortenWaitForAFreeConnection();
         TransactionId one = coordinator.transaction();
         TransactionId two = coordinator.transaction();
         bank.call(one, () -> bank.work().branch(() -> insert("-1")));
         bank.call(two, () -> bank.work().branch(() -> insert("-2")));
-        Bank.Answer third = bank.call(transaction, () -> bank.work().branch(() -> insert("-3")));
+        Bank.Response third = bank.call(transaction, () -> bank.work().branch(() -> insert("-3")));
         assertThat(third.status()).isEqualTo(503);
         assertThat(third.body()).contains(ProblemType.NOT_READY.urn());
         assertThat(third.member().vote()).isEqualTo(Vote.NO);

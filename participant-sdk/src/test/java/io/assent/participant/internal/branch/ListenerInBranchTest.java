@@ -19,7 +19,7 @@ import org.springframework.data.domain.PageRequest;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
-/** Spring Data and transactional event listeners inside a branch, and the isolation level that it asks for. */
+/** Tests transactional event listeners, Spring Data repositories and isolation levels in a branch. */
 class ListenerInBranchTest {
 
     @RegisterExtension
@@ -38,26 +38,26 @@ class ListenerInBranchTest {
     record Opened(String account) {}
 
     static class Listener {
-        final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+        final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
         @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
         void beforeCommit(Opened event) {
-            heard.add("before " + event.account());
+            events.add("before " + event.account());
         }
 
         @TransactionalEventListener
         void afterCommit(Opened event) {
-            heard.add("committed " + event.account());
+            events.add("committed " + event.account());
         }
 
         @TransactionalEventListener(phase = TransactionPhase.AFTER_ROLLBACK)
         void afterRollback(Opened event) {
-            heard.add("rolled back " + event.account());
+            events.add("rolled back " + event.account());
         }
     }
 
-    private BlockingQueue<String> heard() {
-        return bank.bean(Listener.class).heard;
+    private BlockingQueue<String> events() {
+        return bank.bean(Listener.class).events;
     }
 
     private Member open() {
@@ -71,25 +71,25 @@ class ListenerInBranchTest {
     }
 
     @Test
-    void listenersAfterCommitHearOfTheOutcomeAndNotOfTheUnitsEnd() throws Exception {
+    void afterCommitListenerRunsOnlyWhenTheDistributedTransactionCommits() throws Exception {
         Member member = open();
-        assertThat(heard().poll(60, TimeUnit.SECONDS)).isEqualTo("before " + account);
+        assertThat(events().poll(60, TimeUnit.SECONDS)).isEqualTo("before " + account);
         coordinator.send(bank.endpoint(), prepare(transaction, member));
-        assertThat(heard()).isEmpty();
+        assertThat(events()).isEmpty();
         coordinator.send(bank.endpoint(), commit(transaction, member));
-        assertThat(heard().poll(60, TimeUnit.SECONDS)).isEqualTo("committed " + account);
+        assertThat(events().poll(60, TimeUnit.SECONDS)).isEqualTo("committed " + account);
     }
 
     @Test
-    void listenersAfterRollbackHearOfAnAbort() throws Exception {
+    void afterRollbackListenerRunsWhenTheDistributedTransactionAborts() throws Exception {
         open();
-        assertThat(heard().poll(60, TimeUnit.SECONDS)).isEqualTo("before " + account);
+        assertThat(events().poll(60, TimeUnit.SECONDS)).isEqualTo("before " + account);
         coordinator.send(bank.endpoint(), abort(transaction, Bank.ID));
-        assertThat(heard().poll(60, TimeUnit.SECONDS)).isEqualTo("rolled back " + account);
+        assertThat(events().poll(60, TimeUnit.SECONDS)).isEqualTo("rolled back " + account);
     }
 
     @Test
-    void repositoryOfSpringDataWorksInTheBranchAsUsual() {
+    void repositoryWritesAreVisibleOutsideTheBranchOnlyAfterCommit() {
         BankApplication.AccountRepository accounts = bank.bean(BankApplication.AccountRepository.class);
         Member member = bank.call(
                         transaction,
@@ -109,13 +109,13 @@ class ListenerInBranchTest {
     }
 
     @Test
-    void branchHasTheIsolationLevelThatItsFirstCallAsksFor() {
+    void branchUsesTheIsolationLevelOfItsFirstCall() {
         String level = "SELECT isolation_level FROM information_schema.sessions WHERE session_id = SESSION_ID()";
-        Bank.Answer answer = bank.call(
+        Bank.Response response = bank.call(
                 transaction,
                 () -> bank.work()
                         .serializableBranch(() -> bank.accounts().jdbc().queryForObject(level, String.class)));
-        assertThat(answer.body()).isEqualTo("SERIALIZABLE");
+        assertThat(response.body()).isEqualTo("SERIALIZABLE");
         coordinator.send(bank.endpoint(), abort(transaction, Bank.ID));
     }
 }

@@ -3,6 +3,7 @@ package io.assent.participant.internal.branch;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
 
+/** Tests {@link SharedActionContract} on MariaDB. */
 @FullTierTest
 class MariaDbActionTest extends SharedActionContract {
 

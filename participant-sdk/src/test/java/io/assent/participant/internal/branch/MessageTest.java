@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** The endpoint of section 4 of the wire, with real messages about real branches. */
+/** Tests how a participant's endpoint processes protocol messages about real branches. */
 class MessageTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
@@ -67,7 +67,7 @@ class MessageTest {
     }
 
     @Test
-    void messagesOfManyTransactionsAreWorkedOnInOneRequest() {
+    void batchOfPrepareMessagesPreparesEveryTransaction() {
         Map<TransactionId, Member> members =
                 Stream.generate(coordinator::transaction).limit(6).collect(Collectors.toMap(id -> id, this::work));
         Message[] prepares = members.entrySet().stream()
@@ -77,7 +77,7 @@ class MessageTest {
                 coordinator.send(bank.endpoint(), List.of(), prepares).replies().orElseThrow();
         assertThat(replies).isNotEmpty();
         members.forEach((id, member) -> {
-            // What was not ready in time is answered when it comes again.
+            // A reply that missed the batch's response is returned when the message is retried.
             String vote = replies.stream()
                     .filter(reply -> id.toString().equals(reply.transaction()))
                     .findFirst()
@@ -90,7 +90,7 @@ class MessageTest {
     }
 
     @Test
-    void aRepeatedMessageIsAnsweredFromWhatIsRemembered() {
+    void duplicateMessagesGetTheSameReplyAndAbortAfterCommitReportsAHeuristic() {
         Member member = work(transaction);
         assertThat(send(prepare(transaction, member)).orElseThrow().vote()).isEqualTo("YES");
         assertThat(send(prepare(transaction, member)).orElseThrow().vote()).isEqualTo("YES");
@@ -103,9 +103,9 @@ class MessageTest {
     }
 
     @Test
-    void anAbortForAnUnknownBranchIsRememberedAndALaterPrepareGetsNo() {
+    void abortOfAnUnknownBranchIsPersistedAndALaterPrepareGetsANoVote() {
         assertThat(typeOf(abort(transaction, Bank.ID))).isEqualTo("ACK");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(send(prepare(transaction, Member.of(Bank.ID, bank.endpoint())))
                         .orElseThrow()
                         .vote())
@@ -117,17 +117,17 @@ class MessageTest {
     }
 
     @Test
-    void aCommitThatDoesNotNameTheParticipantRollsBack() {
+    void commitThatDoesNotListTheParticipantRollsItsBranchBack() {
         Member member = work(transaction);
         send(prepare(transaction, member));
         Message outside = new Message.Commit(
                 transaction, Bank.ID, 3, List.of(Member.of("bank-b", "http://127.0.0.1:1/assent/v1/branches")));
         assertThat(typeOf(outside)).isEqualTo("ACK");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 
     @Test
-    void anInquiryTellsTheStateAndAFenceBindsIt() {
+    void inquiryReturnsTheStateAndAFencingInquiryAbortsAnUnpreparedBranch() {
         assertThat(send(inquire(transaction, Bank.ID, false)).orElseThrow().state())
                 .isEqualTo("NOT_VOTED");
         Member member = work(transaction);
@@ -143,13 +143,13 @@ class MessageTest {
         TransactionId fenced = coordinator.transaction();
         work(fenced);
         assertThat(send(inquire(fenced, Bank.ID, true)).orElseThrow().state()).isEqualTo("ABORTED");
-        assertThat(bank.fact(fenced, "A")).isTrue();
+        assertThat(bank.hasRecord(fenced, "A")).isTrue();
     }
 
     @Test
-    void anAbortCancelsTheRunningStatementAndIsAcknowledgedAfterTheUnit() throws Exception {
+    void abortCancelsTheRunningStatementAndRollsTheBranchBack() throws Exception {
         CountDownLatch inside = new CountDownLatch(1);
-        CompletableFuture<Bank.Answer> call = CompletableFuture.supplyAsync(() -> bank.call(
+        CompletableFuture<Bank.Response> call = CompletableFuture.supplyAsync(() -> bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     bank.accounts().insert(account);
@@ -167,18 +167,18 @@ class MessageTest {
                                 + " AND executing_statement NOT LIKE '%sessions%'")
                         > 0);
         assertThat(typeOf(abort(transaction, Bank.ID))).isEqualTo("ACK");
-        Bank.Answer answer = call.get(60, TimeUnit.SECONDS);
-        assertThat(answer.status()).isEqualTo(500);
-        assertThat(answer.member().vote()).isEqualTo(Vote.NO);
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        Bank.Response response = call.get(60, TimeUnit.SECONDS);
+        assertThat(response.status()).isEqualTo(500);
+        assertThat(response.member().vote()).isEqualTo(Vote.NO);
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 
     @Test
-    void aPrepareThatDoesNotKnowTheCallThatRunsGetsNoAndDoesNotHoldOthersUp() throws Exception {
+    void prepareThatOmitsARunningCallGetsANoVoteWithoutBlockingItsBatch() throws Exception {
         CountDownLatch inside = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         AtomicReference<Member> known = new AtomicReference<>(work(transaction));
-        CompletableFuture<Bank.Answer> call = CompletableFuture.supplyAsync(() -> bank.call(
+        CompletableFuture<Bank.Response> call = CompletableFuture.supplyAsync(() -> bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     inside.countDown();
@@ -202,11 +202,11 @@ class MessageTest {
     }
 
     @Test
-    void aPrepareThatCountsTheCallThatRunsWaitsForItsEnd_L8() throws Exception {
+    void prepareThatIncludesARunningCallGetsAYesVoteAfterTheCallEnds_L8() throws Exception {
         CountDownLatch inside = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         Member first = work(transaction);
-        CompletableFuture<Bank.Answer> call = CompletableFuture.supplyAsync(() -> bank.call(
+        CompletableFuture<Bank.Response> call = CompletableFuture.supplyAsync(() -> bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
                     inside.countDown();
@@ -228,15 +228,15 @@ class MessageTest {
                 CompletableFuture.supplyAsync(() -> send(prepare(transaction, both)));
         go.countDown();
         assertThat(again.get(60, TimeUnit.SECONDS).orElseThrow().vote()).isEqualTo("YES");
-        Bank.Answer answer = call.get(60, TimeUnit.SECONDS);
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.member().vote()).isNull();
+        Bank.Response response = call.get(60, TimeUnit.SECONDS);
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.member().vote()).isNull();
         assertThat(typeOf(commit(transaction, both))).isEqualTo("ACK");
         assertThat(bank.committed(account + "-late")).isTrue();
     }
 
     @Test
-    void workThatNobodyAsksToPrepareInTimeIsRolledBack() {
+    void unpreparedBranchRollsBackAtItsDeadline() {
         Member member = bank.callPlain(
                         () -> bank.work().branch(() -> bank.accounts().insert(account)),
                         "Assent-Transaction",
@@ -252,51 +252,51 @@ class MessageTest {
                 Bank.known(member, "Assent-Transaction", transaction.toString(), "Assent-Timeout", "PT0.3S"));
 
         await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
-            assertThat(bank.fact(transaction, "A")).isTrue();
+            assertThat(bank.hasRecord(transaction, "A")).isTrue();
             assertThat(bank.branches().find(transaction)).isEmpty();
         });
     }
 
     @Test
-    void horizonsLetTheParticipantForgetAndAnswerExpired(@TempDir Path folder) {
+    void deletesRecordsUpToTheRetentionHorizonAndRepliesExpiredForThem(@TempDir Path folder) {
         try (FakeCoordinator old = new FakeCoordinator(52);
-                Bank forgetful = Bank.start(old, folder)) {
+                Bank participant = Bank.start(old, folder)) {
             TransactionId finished = old.transaction();
-            old.send(forgetful.endpoint(), abort(finished, Bank.ID));
-            assertThat(forgetful.fact(finished, "A")).isTrue();
+            old.send(participant.endpoint(), abort(finished, Bank.ID));
+            assertThat(participant.hasRecord(finished, "A")).isTrue();
             TransactionId above = old.transaction();
             String horizon = TransactionId.upperBound(
                     new TransactionId.Birth(0, finished.incarnation(), finished.birthTerm(), finished.sequence()));
-            old.knowsHorizon(horizon);
-            old.send(forgetful.endpoint(), List.of(horizon, "nonsense"), abort(above, Bank.ID));
-            await().atMost(Duration.ofSeconds(60)).until(() -> !forgetful.fact(finished, "A"));
-            assertThat(forgetful.fact(above, "A")).isTrue();
-            assertThat(old.send(forgetful.endpoint(), commit(finished, Member.of(Bank.ID, "http://x")))
+            old.stubHorizon(horizon);
+            old.send(participant.endpoint(), List.of(horizon, "nonsense"), abort(above, Bank.ID));
+            await().atMost(Duration.ofSeconds(60)).until(() -> !participant.hasRecord(finished, "A"));
+            assertThat(participant.hasRecord(above, "A")).isTrue();
+            assertThat(old.send(participant.endpoint(), commit(finished, Member.of(Bank.ID, "http://x")))
                             .orElseThrow()
                             .type())
                     .isEqualTo("EXPIRED");
-            assertThat(forgetful
-                            .call(finished, () -> forgetful.work().branch(() -> 0))
+            assertThat(participant
+                            .call(finished, () -> participant.work().branch(() -> 0))
                             .body())
                     .contains("transaction-over");
         }
     }
 
     @Test
-    void horizonAdvancesOnlyAsFarAsTheCoordinatorsConfirm_P7(@TempDir Path folder) {
+    void retentionHorizonAdvancesOnlyAsFarAsTheCoordinatorsConfirm_P7(@TempDir Path folder) {
         try (FakeCoordinator own = new FakeCoordinator(54);
                 Bank participant = Bank.start(own, folder)) {
             TransactionId expired = own.transaction();
             TransactionId recent = own.transaction();
             own.send(participant.endpoint(), abort(expired, Bank.ID));
             own.send(participant.endpoint(), abort(recent, Bank.ID));
-            own.knowsHorizon(TransactionId.upperBound(
+            own.stubHorizon(TransactionId.upperBound(
                     new TransactionId.Birth(0, expired.incarnation(), expired.birthTerm(), expired.sequence())));
 
             own.send(participant.endpoint(), List.of(recent.incarnationText() + "v".repeat(24)));
 
-            await().atMost(Duration.ofSeconds(60)).until(() -> !participant.fact(expired, "A"));
-            assertThat(participant.fact(recent, "A")).isTrue();
+            await().atMost(Duration.ofSeconds(60)).until(() -> !participant.hasRecord(expired, "A"));
+            assertThat(participant.hasRecord(recent, "A")).isTrue();
             assertThat(participant
                             .call(own.transaction(), () -> participant.work().branch(() -> 0))
                             .status())
@@ -305,30 +305,30 @@ class MessageTest {
     }
 
     @Test
-    void anInstanceThatWasNotToldTheHorizonAnswersExpiredToo_P7(@TempDir Path folder) {
+    void repliesExpiredAfterAnotherInstanceDeletedTheExpiredRecord_P7(@TempDir Path folder) {
         try (FakeCoordinator old = new FakeCoordinator(53);
-                Bank told = Bank.start(old, folder);
-                Bank untold = Bank.start(old, folder)) {
+                Bank first = Bank.start(old, folder);
+                Bank second = Bank.start(old, folder)) {
             TransactionId finished = old.transaction();
-            Member member = told.call(
+            Member member = first.call(
                             finished,
-                            () -> told.work().branch(() -> told.accounts().insert("x")))
+                            () -> first.work().branch(() -> first.accounts().insert("x")))
                     .member();
-            old.send(told.endpoint(), prepare(finished, member));
-            old.send(told.endpoint(), commit(finished, member));
-            assertThat(told.fact(finished, "C")).isTrue();
+            old.send(first.endpoint(), prepare(finished, member));
+            old.send(first.endpoint(), commit(finished, member));
+            assertThat(first.hasRecord(finished, "C")).isTrue();
             String horizon = TransactionId.upperBound(
                     new TransactionId.Birth(0, finished.incarnation(), finished.birthTerm(), finished.sequence()));
-            old.knowsHorizon(horizon);
-            old.send(told.endpoint(), List.of(horizon), abort(old.transaction(), Bank.ID));
-            await().atMost(Duration.ofSeconds(60)).until(() -> !told.fact(finished, "C"));
+            old.stubHorizon(horizon);
+            old.send(first.endpoint(), List.of(horizon), abort(old.transaction(), Bank.ID));
+            await().atMost(Duration.ofSeconds(60)).until(() -> !first.hasRecord(finished, "C"));
 
-            assertThat(old.send(untold.endpoint(), abort(finished, Bank.ID))
+            assertThat(old.send(second.endpoint(), abort(finished, Bank.ID))
                             .orElseThrow()
                             .type())
-                    .as("never an ACK: it had committed")
+                    .as("the reply to ABORT for a branch that had committed")
                     .isEqualTo("EXPIRED");
-            assertThat(untold.fact(finished, "A")).isFalse();
+            assertThat(second.hasRecord(finished, "A")).isFalse();
         }
     }
 
@@ -339,14 +339,14 @@ class MessageTest {
         String unknown = "{\"transaction\":\"" + transaction + "\",\"branch\":\"" + Bank.ID + "\",\"type\":\"DANCE\"}";
         String stranger = known.replace(Bank.ID, "bank-b");
         String body = "{\"messages\":[" + unknown + "," + stranger + "," + known + "],\"more\":true}";
-        String answer = coordinator.post(bank.endpoint(), body, null).body();
-        assertThat(answer)
+        String response = coordinator.post(bank.endpoint(), body, null).body();
+        assertThat(response)
                 .isEqualTo("{\"replies\":[{\"transaction\":\"" + transaction + "\",\"branch\":\"" + Bank.ID
                         + "\",\"type\":\"ACK\"}]}");
     }
 
     @Test
-    void requestsOverTheLimitsAreRefused() {
+    void rejectsOversizedAndMalformedRequests() {
         String message = "{\"transaction\":\"x\"}";
         String many = "{\"messages\":[" + String.join(",", Collections.nCopies(257, message)) + "]}";
         assertThat(coordinator.post(bank.endpoint(), many, null).statusCode()).isEqualTo(413);
@@ -359,7 +359,7 @@ class MessageTest {
     }
 
     @Test
-    void theSecretIsDemanded(@TempDir Path folder) {
+    void rejectsRequestsWithoutTheConfiguredBearerSecret(@TempDir Path folder) {
         try (Bank guarded = Bank.start(coordinator, folder, "assent.security.secret=" + SECRET)) {
             String body = "{\"messages\":[]}";
             String endpoint = guarded.endpoint();

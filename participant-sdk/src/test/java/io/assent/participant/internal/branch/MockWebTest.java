@@ -14,7 +14,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 
-/** A service's tests with mock requests stay as they are: no web server runs, and nothing says where it would listen. */
+/** Tests that an application's MockMvc tests work without a web server or a configured participant URL. */
 @SpringBootTest(
         classes = BankApplication.class,
         properties = {
@@ -45,7 +45,7 @@ class MockWebTest {
     }
 
     @AfterAll
-    static void end() {
+    static void tearDown() {
         COORDINATOR.close();
     }
 
@@ -59,11 +59,11 @@ class MockWebTest {
         assertThat(branch).contains("bank-a");
 
         TransactionId transaction = COORDINATOR.transaction();
-        COORDINATOR.begins(transaction);
-        COORDINATOR.answersCommits(transaction);
+        COORDINATOR.stubBegin(transaction);
+        COORDINATOR.stubCommit(transaction);
         work.distributed(() -> work.required(() -> accounts.insert("b")));
         assertThat(COORDINATOR
-                        .committed(transaction)
+                        .commitRequest(transaction)
                         .get("branches")
                         .get(0)
                         .get("vote")

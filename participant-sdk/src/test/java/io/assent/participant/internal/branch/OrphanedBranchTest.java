@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A branch whose caller has given up releases its locks when the transaction aborts, and not at its deadline. */
+/**
+ * Tests that a branch whose caller has timed out releases its locks when the transaction aborts, without waiting for
+ * its deadline.
+ */
 @Tag("P12")
 class OrphanedBranchTest {
 
@@ -33,31 +36,31 @@ class OrphanedBranchTest {
     void onlyTheBranchOfAnAbortedTransactionIsRolledBack() {
         TransactionId aborted = coordinator.transaction();
         TransactionId active = coordinator.transaction();
-        coordinator.knowsOutcome(active, Bank.ID, "PENDING");
+        coordinator.stubOutcome(active, Bank.ID, "PENDING");
         Member member = insert(bank, active, account + "-active").member();
         insert(bank, aborted, account);
 
-        coordinator.knowsOutcome(aborted, Bank.ID, "ABORTED");
+        coordinator.stubOutcome(aborted, Bank.ID, "ABORTED");
 
-        await().atMost(TIMEOUT).until(() -> bank.fact(aborted, "A"));
+        await().atMost(TIMEOUT).until(() -> bank.hasRecord(aborted, "A"));
         assertThat(insert(bank, active, account).status()).isEqualTo(200);
         assertThat(coordinator.send(bank.endpoint(), abort(active, member.participant())))
                 .isPresent();
     }
 
     @Test
-    void theInitiatorsOwnBranchIsLeftToTheInitiator() throws Exception {
+    void orphanCleanupDoesNotRollBackTheInitiatorsOwnBranch() throws Exception {
         TransactionId own = coordinator.transaction();
         TransactionId orphan = coordinator.transaction();
-        coordinator.begins(own);
-        coordinator.answersCommits(own);
+        coordinator.stubBegin(own);
+        coordinator.stubCommit(own);
 
         bank.work().distributed(() -> {
             bank.work().required(() -> bank.accounts().insert(account));
-            coordinator.knowsOutcome(own, Bank.ID, "ABORTED");
-            coordinator.knowsOutcome(orphan, Bank.ID, "ABORTED");
+            coordinator.stubOutcome(own, Bank.ID, "ABORTED");
+            coordinator.stubOutcome(orphan, Bank.ID, "ABORTED");
             insert(bank, orphan, account + "-orphan");
-            await().atMost(TIMEOUT).until(() -> bank.fact(orphan, "A"));
+            await().atMost(TIMEOUT).until(() -> bank.hasRecord(orphan, "A"));
             assertThat(bank.work().required(() -> bank.accounts().exists(account)))
                     .isTrue();
             return null;
@@ -66,7 +69,7 @@ class OrphanedBranchTest {
 
     @Test
     @SystemTest
-    void aStatementThatWaitsForALockIsCancelledOnPostgres(@TempDir Path folder) throws Exception {
+    void statementWaitingForALockIsCancelledIfItsTransactionAbortedOnPostgres(@TempDir Path folder) throws Exception {
         try (Bank onPostgres = Bank.start(
                 coordinator,
                 folder,
@@ -76,7 +79,7 @@ class OrphanedBranchTest {
             TransactionId holder = coordinator.transaction();
             TransactionId waiter = coordinator.transaction();
             insert(onPostgres, holder, account);
-            coordinator.knowsOutcome(waiter, Bank.ID, "ABORTED");
+            coordinator.stubOutcome(waiter, Bank.ID, "ABORTED");
 
             assertThat(insert(onPostgres, waiter, account).status()).isNotEqualTo(200);
 
@@ -88,7 +91,7 @@ class OrphanedBranchTest {
     }
 
     /** Makes a call whose transaction has a deadline far beyond the end of the test. */
-    private static Bank.Answer insert(Bank bank, TransactionId transaction, String account) {
+    private static Bank.Response insert(Bank bank, TransactionId transaction, String account) {
         return bank.callPlain(
                 () -> bank.work().branch(() -> bank.accounts().insert(account)),
                 "Assent-Transaction",

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Paxos Commit at a participant: its vote goes to the acceptors as well, and it leaves nobody else a decision. */
+/**
+ * Tests a participant under Paxos Commit. It sends a YES vote to the acceptors as well as to the leader, and never
+ * decides the outcome itself.
+ */
 @Tag("Q4")
 @Tag("Q5")
 @Tag("Q7")
@@ -37,15 +40,15 @@ import tools.jackson.databind.JsonNode;
 @SystemTest
 class PaxosCommitBankTest {
 
-    private static final String FAST = "assent.participant.lookup.after=200ms";
-    private static final String SLOW = "assent.participant.lookup.after=1h";
-    private static final String SLOWEST = "assent.participant.lookup.longest=1h";
+    private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";
+    private static final String LATE_LOOKUP = "assent.participant.lookup.after=1h";
+    private static final String LONG_LOOKUP_BACKOFF = "assent.participant.lookup.longest=1h";
 
     /** An acceptor that responds slowly on a busy machine must not be taken for one that is gone. */
-    private static final String PATIENT = "assent.participant.direct-vote-timeout=60s";
+    private static final String LONG_VOTE_TIMEOUT = "assent.participant.direct-vote-timeout=60s";
 
     private static final long TERM = 3;
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @TempDir
     private Path folder;
@@ -56,13 +59,13 @@ class PaxosCommitBankTest {
     private TransactionId transaction;
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         coordinator = new FakeCoordinator(72);
         transaction = coordinator.transaction(Protocol.PAXOS_COMMIT);
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         acceptors.forEach(FakeAcceptor::close);
         coordinator.close();
     }
@@ -71,7 +74,7 @@ class PaxosCommitBankTest {
         return Bank.start(
                 coordinator,
                 folder,
-                Stream.concat(Stream.of(SLOW, SLOWEST, PATIENT), Stream.of(settings))
+                Stream.concat(Stream.of(LATE_LOOKUP, LONG_LOOKUP_BACKOFF, LONG_VOTE_TIMEOUT), Stream.of(settings))
                         .toArray(String[]::new));
     }
 
@@ -111,7 +114,7 @@ class PaxosCommitBankTest {
         return coordinator.send(bank.endpoint(), message);
     }
 
-    private void votesYes(Bank bank, Message.Prepare prepare, boolean direct) {
+    private void assertVotesYes(Bank bank, Message.Prepare prepare, boolean direct) {
         ReplyForm reply = send(bank, prepare).orElseThrow();
         assertThat(reply.vote()).isEqualTo("YES");
         assertThat(reply.direct()).isEqualTo(direct ? true : null);
@@ -121,13 +124,13 @@ class PaxosCommitBankTest {
         return acceptors.stream().map(acceptor -> acceptor.votes().size()).toList();
     }
 
-    private void nobodyWasTold(Bank bank) {
-        bank.close(); // What is on its way arrives first.
+    private void assertNoAcceptorReceivedAVote(Bank bank) {
+        bank.close(); // Waits for votes that are still being sent.
         assertThat(votesAtAcceptors()).containsExactly(0, 0, 0);
     }
 
     @Test
-    void aParticipantNamesThatItSpeaksPaxosCommit() {
+    void responseListsPaxosCommitAsSupported() {
         try (Bank bank = bank()) {
             assertThat(work(bank).protocols())
                     .containsExactly(Protocol.TWO_PHASE, Protocol.THREE_PHASE, Protocol.PAXOS_COMMIT);
@@ -135,12 +138,12 @@ class PaxosCommitBankTest {
     }
 
     @Test
-    void aVoteGoesToAMajorityOfAcceptorsWithTheMembersOfPrepare() {
+    void sendsAYesVoteWithTheMemberListToAMajorityOfAcceptors() {
         try (Bank bank = bank()) {
             Member member = work(bank);
-            votesYes(bank, prepare(member), true);
+            assertVotesYes(bank, prepare(member), true);
 
-            await().atMost(SOON)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(votesAtAcceptors()).containsExactly(1, 1, 0));
             assertThat(acceptors.getFirst().votes().getFirst().branch()).isEqualTo(Bank.ID);
             assertThat(acceptors.getFirst().votes().getFirst().participants())
@@ -154,44 +157,44 @@ class PaxosCommitBankTest {
     }
 
     @Test
-    void noAcceptorHearsOfABranchThatIsNotPreparedDurably_Q5() {
+    void sendsTheVoteToAcceptorsOnlyAfterTheBranchIsDurablyPrepared_Q5() {
         try (Bank bank = bank()) {
             List<Long> prepared = new CopyOnWriteArrayList<>();
             acceptors.forEach(acceptor -> acceptor.answers(form -> {
                 prepared.add(bank.inDoubt());
                 return FakeAcceptor.says(form, true);
             }));
-            votesYes(bank, prepare(work(bank)), true);
+            assertVotesYes(bank, prepare(work(bank)), true);
 
-            await().atMost(SOON).untilAsserted(() -> assertThat(prepared).containsExactly(1L, 1L));
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(prepared).containsExactly(1L, 1L));
         }
     }
 
     @Test
-    void aRepeatedPrepareTellsTheAcceptorsAgain() {
+    void duplicatePrepareResendsTheVoteToTheAcceptors() {
         try (Bank bank = bank()) {
             Member member = work(bank);
-            votesYes(bank, prepare(member), true);
-            votesYes(bank, prepare(member), true);
+            assertVotesYes(bank, prepare(member), true);
+            assertVotesYes(bank, prepare(member), true);
 
-            await().atMost(SOON)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(votesAtAcceptors()).containsExactly(2, 2, 0));
         }
     }
 
     @Test
-    void anAcceptorThatIsGoneIsReplacedByAnother() {
+    void sendsTheVoteToAnotherAcceptorIfTheFirstIsUnreachable() {
         acceptors.getFirst().close();
         try (Bank bank = bank()) {
-            votesYes(bank, prepare(work(bank)), true);
+            assertVotesYes(bank, prepare(work(bank)), true);
 
-            await().atMost(SOON)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(votesAtAcceptors()).containsExactly(0, 1, 1));
         }
     }
 
     @Test
-    void aNoGoesToTheLeaderOnly_Q5() {
+    void sendsANoVoteOnlyToTheLeader_Q5() {
         Bank bank = bank();
         try (bank) {
             Member member = work(bank);
@@ -199,85 +202,85 @@ class PaxosCommitBankTest {
 
             assertThat(send(bank, otherWork).orElseThrow().vote()).isEqualTo("NO");
             assertThat(send(bank, prepare(member)).orElseThrow().vote()).isEqualTo("NO");
-            nobodyWasTold(bank);
+            assertNoAcceptorReceivedAVote(bank);
         }
     }
 
     @Test
-    void whoNamesNoAcceptorsRelaysTheVote() {
+    void sendsTheVoteOnlyToTheLeaderIfPrepareListsNoAcceptors() {
         Bank bank = bank();
         try (bank) {
-            votesYes(bank, prepare(work(bank), TERM, List.of()), false);
-            nobodyWasTold(bank);
+            assertVotesYes(bank, prepare(work(bank), TERM, List.of()), false);
+            assertNoAcceptorReceivedAVote(bank);
         }
     }
 
     @Test
-    void nobodyButTheLeaderOfTheBirthTermHasMembersRegistered_Q8() {
+    void sendsTheVoteOnlyToTheLeaderIfPrepareComesFromALaterTerm_Q8() {
         Bank bank = bank();
         try (bank) {
             List<AcceptorList.Entry> named =
                     acceptors.stream().map(FakeAcceptor::entry).toList();
-            votesYes(bank, prepare(work(bank), TERM + 1, named), false);
-            nobodyWasTold(bank);
+            assertVotesYes(bank, prepare(work(bank), TERM + 1, named), false);
+            assertNoAcceptorReceivedAVote(bank);
         }
     }
 
     @Test
-    void anotherProtocolHasNoAcceptors() {
+    void sendsTheVoteOnlyToTheLeaderUnderTwoPhaseCommit() {
         transaction = coordinator.transaction();
         Bank bank = bank();
         try (bank) {
-            votesYes(bank, prepare(work(bank)), false);
-            nobodyWasTold(bank);
+            assertVotesYes(bank, prepare(work(bank)), false);
+            assertNoAcceptorReceivedAVote(bank);
         }
     }
 
     @Test
-    void directVotesCanBeSwitchedOff() {
+    void sendsTheVoteOnlyToTheLeaderIfDirectVotesAreDisabled() {
         Bank bank = bank("assent.participant.direct-votes=false");
         try (bank) {
-            votesYes(bank, prepare(work(bank)), false);
-            nobodyWasTold(bank);
+            assertVotesYes(bank, prepare(work(bank)), false);
+            assertNoAcceptorReceivedAVote(bank);
         }
     }
 
     @Test
-    void readOnlyWorkVotesYesAndGetsItsCommit_P3() {
+    void readOnlyBranchVotesYesAndStaysPreparedUntilCommit_P3() {
         try (Bank bank = bank()) {
             Member member = work(
                     bank, () -> bank.work().readOnlyBranch(() -> bank.accounts().exists("a")));
-            votesYes(bank, prepare(member), true);
+            assertVotesYes(bank, prepare(member), true);
             assertThat(bank.inDoubt()).isEqualTo(1);
 
             assertThat(send(bank, commit(transaction, member)).orElseThrow().type())
                     .isEqualTo("ACK");
-            assertThat(bank.fact(transaction, "C")).isTrue();
+            assertThat(bank.hasRecord(transaction, "C")).isTrue();
         }
     }
 
     @Test
-    void noBranchIsPreparedForTheAnswerOfACall() {
+    void ignoresThePrepareHeaderOfABusinessCall() {
         try (Bank bank = bank()) {
             Member member =
                     work(bank, () -> bank.work().branch(() -> bank.accounts().insert("a")), "Assent-Prepare", "now");
             assertThat(member.vote()).isNull();
             assertThat(bank.inDoubt()).isZero();
-            votesYes(bank, prepare(member), true);
+            assertVotesYes(bank, prepare(member), true);
         }
     }
 
     @Test
-    void theBranchOfTheInitiatorItselfVotesAtPrepareLikeAllOthers_Q7() {
-        coordinator.begins(transaction);
-        coordinator.answersCommits(transaction);
+    void initiatorsOwnBranchVotesOnlyWhenPrepareArrives_Q7() {
+        coordinator.stubBegin(transaction);
+        coordinator.stubCommit(transaction);
         try (Bank bank = bank()) {
             bank.bean(DistributedTransactionTemplate.class)
                     .withProtocol(Protocol.PAXOS_COMMIT)
                     .execute(begun -> workHere(bank));
 
             JsonNode handedOver =
-                    coordinator.committed(transaction).get("branches").get(0);
+                    coordinator.commitRequest(transaction).get("branches").get(0);
             assertThat(handedOver.has("vote")).isFalse();
             assertThat(votesAtAcceptors()).containsExactly(0, 0, 0);
 
@@ -285,49 +288,49 @@ class PaxosCommitBankTest {
                     .withWork(
                             handedOver.get("token").asString(),
                             handedOver.get("calls").asInt());
-            votesYes(bank, prepare(member), true);
-            await().atMost(SOON)
+            assertVotesYes(bank, prepare(member), true);
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(votesAtAcceptors()).containsExactly(1, 1, 0));
         }
     }
 
     @Test
-    void aParticipantIsNeverTheAuthority_Q7() {
+    void ignoresAOnePhaseCommitMessage_Q7() {
         try (Bank bank = bank()) {
             Member member = work(bank);
             assertThat(send(bank, commitOnePhase(transaction, member))).isEmpty();
             assertThat(bank.committed("a")).isFalse();
 
-            votesYes(bank, prepare(member), true);
+            assertVotesYes(bank, prepare(member), true);
             assertThat(send(bank, commitOnePhase(transaction, member))).isEmpty();
             assertThat(bank.inDoubt()).isEqualTo(1);
         }
     }
 
     @Test
-    void aPreparedBranchWaitsForARecoveryBallotAlsoAfterARestart() {
-        coordinator.knowsOutcome(transaction, Bank.ID, "PENDING");
+    void preparedBranchStaysInDoubtAfterARestartUntilTheOutcomeIsKnown() {
+        coordinator.stubOutcome(transaction, Bank.ID, "PENDING");
         try (Bank first = bank()) {
-            votesYes(first, prepare(work(first)), true);
+            assertVotesYes(first, prepare(work(first)), true);
         }
-        try (Bank second = bank(FAST)) {
-            await().atMost(SOON).until(() -> coordinator.lookups() > 1);
+        try (Bank second = bank(EARLY_LOOKUP)) {
+            await().atMost(TIMEOUT).until(() -> coordinator.lookupCount() > 1);
             assertThat(second.inDoubt()).isEqualTo(1);
 
-            coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
-            await().atMost(SOON).until(() -> second.committed("a"));
+            coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
+            await().atMost(TIMEOUT).until(() -> second.committed("a"));
         }
     }
 
     @Test
-    void whoForgotItsWorkAnswersNoAndStaysPrepared_L8() {
+    void recoveredBranchVotesNoOnADuplicatePrepareButStaysPrepared_L8() {
         Member member;
         try (Bank first = bank()) {
             member = work(first);
-            votesYes(first, prepare(member), true);
+            assertVotesYes(first, prepare(member), true);
         }
         try (Bank second = bank()) {
-            await().atMost(SOON).until(() -> second.branches().countPrepared() == 1);
+            await().atMost(TIMEOUT).until(() -> second.branches().countPrepared() == 1);
             assertThat(send(second, prepare(member)).orElseThrow().vote()).isEqualTo("NO");
             assertThat(second.inDoubt()).isEqualTo(1);
 

@@ -3,6 +3,7 @@ package io.assent.participant.internal.branch;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 
+/** Tests {@link SharedActionContract} on PostgreSQL. */
 @SystemTest
 class PostgresActionTest extends SharedActionContract {
 

@@ -10,7 +10,10 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 
-/** Which transaction managers are replaced. The parity suite tests how their transactions behave. */
+/**
+ * Tests which transaction managers the SDK replaces with a subclass. The parity suite tests how their transactions
+ * behave.
+ */
 class ProgrammaticTransactionsTest {
 
     private static final class FinalSubclass extends JdbcTransactionManager {}
@@ -24,7 +27,7 @@ class ProgrammaticTransactionsTest {
     }
 
     @Test
-    void replacementKeepsTheClassTheConfigurationAndTheListeners() {
+    void replacedTransactionManagerKeepsItsTypeConfigurationAndListeners() {
         DataSource dataSource = new DriverManagerDataSource();
         TransactionExecutionListener listener = new TransactionExecutionListener() {};
         JdbcTransactionManager manager = new JdbcTransactionManager(dataSource);
@@ -39,7 +42,7 @@ class ProgrammaticTransactionsTest {
     }
 
     @Test
-    void managerThatCannotBeExtendedIsKeptAndStillObserved() {
+    void transactionManagerThatCannotBeSubclassedIsKeptAndGetsAListener() {
         for (JdbcTransactionManager manager : List.of(new FinalSubclass(), new SubclassWithFactory())) {
             assertThat(observe(manager)).isSameAs(manager);
             assertThat(manager.getTransactionExecutionListeners())

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.dao.QueryTimeoutException;
 
-/** Which of Spring's propagations put work into the branch, and which beside it. */
+/** Tests which of Spring's propagation modes join a branch, and which run independently. */
 class PropagationInBranchTest {
 
     @RegisterExtension
@@ -32,11 +32,11 @@ class PropagationInBranchTest {
         return bank.accounts().insert(account + suffix);
     }
 
-    private Bank.Answer callInBranch(Callable<?> work) {
+    private Bank.Response callInBranch(Callable<?> work) {
         return bank.call(transaction, () -> bank.work().branch(work));
     }
 
-    private Member workOfAllThatJoins() {
+    private Member insertWithJoiningPropagations() {
         return callInBranch(() -> {
                     bank.work().supports(() -> insert("-supports"));
                     bank.work().mandatory(() -> insert("-mandatory"));
@@ -45,44 +45,44 @@ class PropagationInBranchTest {
                 .member();
     }
 
-    private long there() {
+    private long committedRows() {
         return bank.count("account WHERE id LIKE '" + account + "%'");
     }
 
     @Test
     void supportsAndMandatoryJoinTheBranchAndCommitWithIt() {
-        Member member = workOfAllThatJoins();
-        assertThat(there()).isZero();
+        Member member = insertWithJoiningPropagations();
+        assertThat(committedRows()).isZero();
 
         coordinator.send(bank.endpoint(), prepare(transaction, member));
         coordinator.send(bank.endpoint(), commit(transaction, member));
 
-        assertThat(there()).isEqualTo(3);
+        assertThat(committedRows()).isEqualTo(3);
     }
 
     @Test
     void supportsAndMandatoryJoinTheBranchAndRollBackWithIt() {
-        workOfAllThatJoins();
+        insertWithJoiningPropagations();
 
         coordinator.send(bank.endpoint(), abort(transaction, Bank.ID));
 
-        assertThat(there()).isZero();
+        assertThat(committedRows()).isZero();
     }
 
     @Test
-    void requiresNewThatNeedsARowOfItsOwnBranchFailsAfterTheLockTimeOut() {
+    void requiresNewTimesOutOnARowThatTheEnclosingBranchHasLocked() {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
-        Bank.Answer answer = callInBranch(() -> {
+        Bank.Response response = callInBranch(() -> {
             insert("");
             assertThatThrownBy(() -> bank.work().requiresNew(() -> insert(""))).satisfies(failure::complete);
             return 0;
         });
 
         assertThat(failure.getNow(new AssertionError("nothing was thrown"))).isInstanceOf(QueryTimeoutException.class);
-        assertThat(answer.member().vote()).as("the branch itself is whole").isNotEqualTo(Vote.NO);
-        coordinator.send(bank.endpoint(), prepare(transaction, answer.member()));
-        coordinator.send(bank.endpoint(), commit(transaction, answer.member()));
-        assertThat(there()).isEqualTo(1);
+        assertThat(response.member().vote()).as("the branch can still commit").isNotEqualTo(Vote.NO);
+        coordinator.send(bank.endpoint(), prepare(transaction, response.member()));
+        coordinator.send(bank.endpoint(), commit(transaction, response.member()));
+        assertThat(committedRows()).isEqualTo(1);
     }
 }

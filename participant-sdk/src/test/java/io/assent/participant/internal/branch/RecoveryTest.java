@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A prepared branch asks for its outcome, and a participant that ends leaves its branches decided or to its next start. */
+/** Tests that a prepared branch looks up its outcome, and is completed during a shutdown or after the next startup. */
 @Tag("P8")
 class RecoveryTest {
 
-    private static final String FAST = "assent.participant.lookup.after=200ms";
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @TempDir
     private Path folder;
@@ -32,13 +32,13 @@ class RecoveryTest {
     private TransactionId transaction;
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         coordinator = new FakeCoordinator(61);
         transaction = coordinator.transaction();
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         coordinator.close();
     }
 
@@ -56,22 +56,22 @@ class RecoveryTest {
     }
 
     @Test
-    void preparedBranchThatHearsNothingAsksForItsOutcome() {
-        try (Bank bank = Bank.start(coordinator, folder, FAST)) {
+    void preparedBranchLooksUpItsOutcomeIfNoDecisionArrives() {
+        try (Bank bank = Bank.start(coordinator, folder, EARLY_LOOKUP)) {
             prepared(bank);
             assertThat(bank.branches().countPrepared()).isEqualTo(1);
-            coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
-            await().atMost(SOON).until(() -> bank.committed("a"));
+            coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
+            await().atMost(TIMEOUT).until(() -> bank.committed("a"));
         }
     }
 
     @Test
-    void outcomeThatNobodyKnowsAnyMoreLeavesTheBranchInDoubtAndAlerts() {
-        try (Bank bank = Bank.start(coordinator, folder, FAST)) {
+    void expiredOutcomeLeavesTheBranchInDoubtAndRaisesAnAlert() {
+        try (Bank bank = Bank.start(coordinator, folder, EARLY_LOOKUP)) {
             Member member = prepared(bank);
-            coordinator.knowsOutcome(transaction, Bank.ID, "EXPIRED");
+            coordinator.stubOutcome(transaction, Bank.ID, "EXPIRED");
             NoticeCounters notices = bank.bean(NoticeCounters.class);
-            await().atMost(SOON).until(() -> notices.count(Notice.EXPIRED_IN_DOUBT) > 0);
+            await().atMost(TIMEOUT).until(() -> notices.count(Notice.EXPIRED_IN_DOUBT) > 0);
             assertThat(bank.inDoubt()).isEqualTo(1);
             assertThat(coordinator
                             .send(bank.endpoint(), commit(transaction, member))
@@ -82,19 +82,19 @@ class RecoveryTest {
     }
 
     @Test
-    void closedContextLeavesItsPreparedBranchToTheNextOne() {
+    void branchLeftPreparedAtShutdownCommitsAfterTheRestart() {
         try (Bank first = Bank.start(coordinator, folder)) {
             prepared(first);
         }
-        coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
+        coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
         try (Bank second = Bank.start(coordinator, folder)) {
-            await().atMost(SOON).until(() -> second.committed("a"));
+            await().atMost(TIMEOUT).until(() -> second.committed("a"));
         }
     }
 
     @Test
     @SystemTest
-    void onSigtermNewBranchesAreRefusedAndPreparedOnesMayStillBeDecided() throws Exception {
+    void afterSigtermNewBranchesAreRejectedAndPreparedBranchesCanStillCommit() throws Exception {
         try (BankProcess bank = BankProcess.start(coordinator, folder, "assent.participant.drain=60s")) {
             Member member = BankProcess.member(bank.insert(transaction, "a"));
             assertThat(coordinator
@@ -102,8 +102,8 @@ class RecoveryTest {
                             .orElseThrow()
                             .vote())
                     .isEqualTo("YES");
-            bank.askToEnd();
-            await().atMost(SOON).untilAsserted(() -> {
+            bank.terminate();
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 TransactionId probe = coordinator.transaction();
                 HttpResponse<String> refused = bank.insert(probe, "b");
                 // A call that overtakes the signal opens a branch, for which the drain would wait.
@@ -116,7 +116,7 @@ class RecoveryTest {
                             .orElseThrow()
                             .type())
                     .isEqualTo("ACK");
-            assertThat(bank.awaitEnd()).isTrue();
+            assertThat(bank.awaitExit()).isTrue();
         }
         assertThat(Bank.count(Bank.database(folder), "account WHERE id = 'a'")).isEqualTo(1);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.springframework.util.FileSystemUtils;
 
-/** A bank and its coordinator, which all tests of a class share; the database goes with them. */
+/** A JUnit extension that runs one {@link Bank} and its coordinator for all tests of a class. */
 final class RunningBank implements BeforeAllCallback, AfterAllCallback {
 
     private final long incarnation;
@@ -21,15 +21,15 @@ final class RunningBank implements BeforeAllCallback, AfterAllCallback {
     private @Nullable FakeCoordinator coordinator;
     private @Nullable Bank bank;
 
-    /** The application of most tests, with these further settings. */
+    /** Runs {@link BankApplication} with these additional properties. */
     RunningBank(long incarnation, String... settings) {
         this(incarnation, BankApplication.class, settings);
     }
 
     /**
-     * Another application.
+     * Runs the given application.
      *
-     * @param incarnation of the coordinator's group, another one in each class
+     * @param incarnation the incarnation of the coordinator's group, which differs for each test class
      */
     RunningBank(long incarnation, Class<?> application, String... settings) {
         this.incarnation = incarnation;
@@ -63,7 +63,7 @@ final class RunningBank implements BeforeAllCallback, AfterAllCallback {
         return Objects.requireNonNull(bank);
     }
 
-    /** Where the database is. */
+    /** Returns the directory of the database. */
     Path folder() {
         return Objects.requireNonNull(folder);
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.ConnectionCallback;
 
-/** Names without a schema lead to the same tables in a branch as outside of it. */
+/** Tests that unqualified table names resolve to the same schema inside and outside a branch. */
 class SchemaInBranchTest {
 
     @TempDir
@@ -27,12 +27,12 @@ class SchemaInBranchTest {
     private FakeCoordinator coordinator;
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         coordinator = new FakeCoordinator(181);
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         coordinator.close();
     }
 
@@ -61,7 +61,7 @@ class SchemaInBranchTest {
                 "spring.datasource.hikari.connection-init-sql=SET SCHEMA app",
                 "spring.datasource.hikari.schema=APP",
             })
-    void connectionsOfBranchesBeginAsThoseOfTheApplication(String setting) {
+    void branchConnectionsUseTheSchemaOfTheApplicationsPool(String setting) {
         try (Bank bank = start(setting)) {
             commitInBranch(bank, () -> bank.accounts().insert("a"));
             assertThat(bank.count("app.account WHERE id = 'a'")).isEqualTo(1);
@@ -69,7 +69,7 @@ class SchemaInBranchTest {
     }
 
     @Test
-    void schemaThatAUnitChoosesCountsForThatUnitOnly() {
+    void schemaSelectedInABranchDoesNotLeakIntoLaterBranches() {
         try (Bank bank = start()) {
             bank.accounts().jdbc().execute("CREATE TABLE tenant.account (id VARCHAR(80) PRIMARY KEY, balance INT)");
 

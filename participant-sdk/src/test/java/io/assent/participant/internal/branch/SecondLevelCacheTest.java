@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hibernate fills its caches at its own commit, which in a branch comes before the outcome. */
+/**
+ * Tests that Hibernate's caches do not expose uncommitted work. Hibernate fills them at its own commit, which in a
+ * branch precedes the outcome.
+ */
 class SecondLevelCacheTest {
 
     private static final String EVICT = "assent.participant.second-level-cache=evict";
@@ -33,13 +36,13 @@ class SecondLevelCacheTest {
     private TransactionId transaction;
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         coordinator = new FakeCoordinator(121);
         transaction = coordinator.transaction();
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         coordinator.close();
     }
 
@@ -48,21 +51,21 @@ class SecondLevelCacheTest {
     }
 
     @Test
-    void startIsRefusedBecauseItWouldShowWorkBeforeItsOutcome() {
+    void startupFailsByDefaultIfTheSecondLevelCacheIsEnabled() {
         assertThatThrownBy(() -> Bank.start(coordinator, folder, cached()).close())
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("second-level or query cache");
     }
 
     @Test
-    void startIsRefusedForTheQueryCacheToo() {
+    void startupFailsByDefaultIfTheQueryCacheIsEnabled() {
         String[] queries = cached("spring.jpa.properties.hibernate.cache.use_query_cache=true");
         assertThatThrownBy(() -> Bank.start(coordinator, folder, queries).close())
                 .isInstanceOf(StartupRefusedException.class);
     }
 
     @Test
-    void evictedItShowsNothingOfABranchBeforeItsOutcome() throws Exception {
+    void evictModeDoesNotCacheEntitiesOfAnUncommittedBranch() throws Exception {
         try (Bank bank = Bank.start(coordinator, folder, cached(EVICT))) {
             Member member = persistInBranch(bank);
 
@@ -76,10 +79,10 @@ class SecondLevelCacheTest {
     }
 
     @Test
-    void evictedItShowsNothingOfABranchThatWasRolledBack() throws Exception {
+    void evictModeDoesNotExposeChangesOfARolledBackBranch() throws Exception {
         try (Bank bank = Bank.start(coordinator, folder, cached(EVICT))) {
             bank.work().required(() -> bank.accounts().persist("a"));
-            assertThat(isCached(bank, "a")).as("outside of branches it caches").isTrue();
+            assertThat(isCached(bank, "a")).as("an entity saved outside a branch is cached").isTrue();
             bank.call(
                     transaction,
                     () -> bank.work().branch(() -> {

@@ -19,7 +19,7 @@ import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configurers.AbstractHttpConfigurer;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** A participant with Spring Security: coordinators reach exactly the endpoint, and every other path is the user's. */
+/** Tests that the SDK exempts only its endpoint from an application's Spring Security rules. */
 class SecuredBankTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
@@ -66,32 +66,32 @@ class SecuredBankTest {
     }
 
     @Test
-    void coordinatorsReachTheEndpointWithTheSecretAlone() {
+    void participantEndpointAcceptsTheSharedSecretWithoutUserCredentials() {
         assertThat(post(bank.endpoint(), "Bearer " + SECRET)).isEqualTo(200);
     }
 
     @Test
-    void usersDoNotReachTheEndpoint() {
+    void participantEndpointRejectsUserCredentialsAndAnonymousRequests() {
         assertThat(post(bank.endpoint(), USER)).isEqualTo(401);
         assertThat(post(bank.endpoint(), null)).isEqualTo(401);
     }
 
     @Test
-    void noOtherPathIsOpened() {
+    void otherPathsStillRequireUserAuthentication() {
         assertThat(post(bank.endpoint() + "/more", "Bearer " + SECRET)).isEqualTo(401);
         assertThat(post(bank.url() + "/calls/any", "Bearer " + SECRET)).isEqualTo(401);
         assertThat(bank.callPlain(() -> 0).status()).isEqualTo(401);
     }
 
     @Test
-    void callInATransactionBearsItsUsersAuthorization() {
+    void businessCallWithUserCredentialsOpensABranch() {
         TransactionId transaction = coordinator.transaction();
-        Bank.Answer answer = bank.call(
+        Bank.Response response = bank.call(
                 transaction, () -> bank.work().branch(() -> bank.accounts().insert("secured")), "Authorization", USER);
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.member().vote()).isNotEqualTo(Vote.NO);
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.member().vote()).isNotEqualTo(Vote.NO);
         assertThat(bank.branches().find(transaction)).isPresent();
         bank.branches().abort(transaction);
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.web.client.RestClient;
 import tools.jackson.databind.JsonNode;
 
-/** Two instances of a service on one PostgreSQL database, behind a load balancer that leads calls to them in turn (P9). */
+/** Tests two instances of a service that share a PostgreSQL database behind a round-robin load balancer (rule P9). */
 @Tag("P9")
 @SystemTest
 class SeveralInstancesTest {
@@ -38,9 +38,9 @@ class SeveralInstancesTest {
         database = DatabaseServer.postgres().newDatabase();
         first = instance();
         second = instance();
-        coordinator.begins(transaction);
-        coordinator.answersAborts();
-        coordinator.answersCommits(transaction);
+        coordinator.stubBegin(transaction);
+        coordinator.stubAborts();
+        coordinator.stubCommit(transaction);
     }
 
     private Bank instance() {
@@ -74,14 +74,14 @@ class SeveralInstancesTest {
                 return null;
             });
         }
-        JsonNode branches = coordinator.committed(transaction).get("branches");
+        JsonNode branches = coordinator.commitRequest(transaction).get("branches");
         assertThat(branches.size()).isEqualTo(1);
         assertThat(branches.get(0).get("endpoint").asString()).isEqualTo(first.endpoint());
         assertThat(branches.get(0).get("calls").asInt()).isEqualTo(3);
     }
 
     @Test
-    void anyInstanceEndsWhatAnotherOneHasPrepared() throws Exception {
+    void instanceCommitsABranchThatAnotherInstancePrepared() throws Exception {
         Member member = first.call(
                         transaction,
                         () -> first.work().branch(() -> first.accounts().insert("a")))

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 
 /**
- * Runs the contract while a second instance scans the same database, and adds the cases that need one. Its pool is
- * configured for dirty reads, which the journal must not inherit.
+ * Tests {@link ActionContract} while a second instance scans the same database, and the cases that need two instances.
+ * The second pool is configured for dirty reads, which the journal must not inherit.
  */
 abstract class SharedActionContract extends ActionContract {
 
@@ -55,7 +55,7 @@ abstract class SharedActionContract extends ActionContract {
     }
 
     @Test
-    void anotherInstanceWaitsForTheBranchAndThenConfirms() {
+    void anotherInstanceConfirmsTheActionOnlyAfterTheBranchCommits() {
         bank.bean(ActionWorker.class).stop();
         TransactionId transaction = coordinator.transaction();
         Member member = payIn(transaction);
@@ -66,7 +66,7 @@ abstract class SharedActionContract extends ActionContract {
 
         send(commit(transaction, member));
 
-        assertThat(sendUntilAnswered(other, commit(transaction, member)).type()).isEqualTo("ACK");
+        assertThat(sendUntilReplied(other, commit(transaction, member)).type()).isEqualTo("ACK");
         assertThat(calls(transaction)).containsExactly("reserve", "confirm");
     }
 
@@ -87,9 +87,9 @@ abstract class SharedActionContract extends ActionContract {
     }
 
     @Test
-    void cancelOvertakesReserveIfTheConnectionIsLostAndTheBranchNeverCommits() {
+    void connectionLossDuringReserveCancelsTheActionAndVotesNo() {
         TransactionId transaction = coordinator.transaction();
-        Bank.Answer answer = inBranch(transaction, () -> {
+        Bank.Response response = inBranch(transaction, () -> {
             Connection connection = DataSourceUtils.getConnection(bank.bean(DataSource.class));
             ActionSteps.once("before-reserve", transaction, () -> {
                 assertThatCode(() -> server().endSession(connection)).doesNotThrowAnyException();
@@ -98,7 +98,7 @@ abstract class SharedActionContract extends ActionContract {
             return pay(transaction);
         });
 
-        assertThat(answer.member().vote()).isEqualTo(Vote.NO);
+        assertThat(response.member().vote()).isEqualTo(Vote.NO);
         awaitCompletion(transaction);
         assertThat(calls(transaction)).containsExactly("cancel", "reserve");
     }

@@ -31,7 +31,7 @@ import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Spring's ways of working inside a branch: each test is a line of the table in section 2 of the architecture. */
+/** Tests Spring's transaction features in a branch: propagation, Open Session in View, callbacks and errors. */
 class SpringInBranchTest {
 
     @RegisterExtension
@@ -76,7 +76,7 @@ class SpringInBranchTest {
                 .isEqualTo("ACK");
     }
 
-    /** Makes the call, and hands over what the script threw on the server's thread. */
+    /** Makes a business call and returns the exception that the script threw on the server's thread. */
     private Throwable failureOf(Callable<?> script) {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
         bank.call(transaction, () -> {
@@ -107,7 +107,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void aRollbackInsideMakesTheBranchRollbackOnly() {
+    void caughtRollbackOfAnInnerTransactionRollsTheBranchBack() {
         Throwable failure = failureOf(() -> work().branch(() -> {
             assertThatThrownBy(() -> work().required(() -> {
                         throw new IllegalStateException("inner");
@@ -116,12 +116,12 @@ class SpringInBranchTest {
             return insert("");
         }));
         assertThat(failure).isInstanceOf(UnexpectedRollbackException.class);
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(committed("")).isFalse();
     }
 
     @Test
-    void requiresNewCommitsWhateverTheOutcomeIs() {
+    void requiresNewCommitsEvenIfTheBranchAborts() {
         bank.call(
                 transaction,
                 () -> work().branch(() -> {
@@ -137,7 +137,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void notSupportedWorksOutsideOfTheBranch() {
+    void notSupportedCommitsIndependentlyOfTheBranch() {
         bank.call(
                 transaction,
                 () -> work().branch(() -> {
@@ -152,7 +152,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void aTransactionAroundABranchIsRefused() {
+    void branchMethodInsideALocalTransactionIsRejected() {
         assertThat(failureOf(() -> work().readOnly(() -> work().branch(() -> insert("")))))
                 .isInstanceOf(IllegalTransactionStateException.class)
                 .hasMessageContaining("Work.branch");
@@ -162,7 +162,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void theEntityManagerOfTheRequestWorksInTheBranch() {
+    void branchSharesTheEntityManagerOfOpenSessionInView() {
         bank.accounts().insert(account + "-before");
         Member member = bank.call(transaction, () -> {
                     EntityManager entities = bank.accounts().entities();
@@ -182,9 +182,9 @@ class SpringInBranchTest {
     }
 
     @Test
-    void lazyLoadingAfterTheUnitSeesTheBranch() {
+    void lazyLoadingAfterTheBranchMethodSeesItsUncommittedWrites() {
         bank.accounts().insert(account + "-before");
-        Bank.Answer answer = bank.call(transaction, () -> {
+        Bank.Response response = bank.call(transaction, () -> {
             BankApplication.Account found = work().branch(() -> {
                 bank.accounts()
                         .jdbc()
@@ -196,76 +196,76 @@ class SpringInBranchTest {
             return found.owners.size(); // As a view would while it writes the response.
         });
 
-        assertThat(answer.body()).isEqualTo("1");
+        assertThat(response.body()).isEqualTo("1");
         abortAll();
     }
 
     @Test
-    void callbacksAfterCommitRunAtTheOutcomeOnAnotherThread() throws Exception {
-        BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+    void afterCommitCallbacksRunOnlyWhenTheDistributedTransactionCommits() throws Exception {
+        BlockingQueue<String> events = new LinkedBlockingQueue<>();
         Member member = bank.call(
                         transaction,
                         () -> work().branch(() -> {
-                            listen(heard);
+                            listen(events);
                             return insert("");
                         }))
                 .member();
-        assertThat(heard).containsExactly("before commit", "before completion");
-        heard.clear();
+        assertThat(events).containsExactly("before commit", "before completion");
+        events.clear();
         commitAll(member);
-        assertThat(heard.poll(60, TimeUnit.SECONDS)).isEqualTo("after commit");
-        assertThat(heard.poll(60, TimeUnit.SECONDS)).isEqualTo("completed 0");
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("after commit");
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("completed 0");
     }
 
     @Test
-    void callbacksAfterCompletionHearOfAnAbort() throws Exception {
-        BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+    void afterCompletionReportsARollbackWhenTheTransactionAborts() throws Exception {
+        BlockingQueue<String> events = new LinkedBlockingQueue<>();
         bank.call(
                 transaction,
                 () -> work().branch(() -> {
-                    listen(heard);
+                    listen(events);
                     return insert("");
                 }));
-        heard.clear();
+        events.clear();
         abortAll();
-        assertThat(heard.poll(60, TimeUnit.SECONDS)).isEqualTo("completed 1");
-        assertThat(heard).isEmpty();
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("completed 1");
+        assertThat(events).isEmpty();
     }
 
-    private static void listen(BlockingQueue<String> heard) {
+    private static void listen(BlockingQueue<String> events) {
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {
-                heard.add("before commit");
+                events.add("before commit");
             }
 
             @Override
             public void beforeCompletion() {
-                heard.add("before completion");
+                events.add("before completion");
             }
 
             @Override
             public void afterCommit() {
-                heard.add("after commit");
+                events.add("after commit");
             }
 
             @Override
             public void afterCompletion(int status) {
-                heard.add("completed " + status);
+                events.add("completed " + status);
             }
         });
     }
 
     @Test
-    void aResourceThatWouldCommitWithTheUnitIsRefusedByName() {
+    void otherTransactionalResourceInABranchFailsWithItsName() {
         Throwable failure = failureOf(() -> work().branch(this::insertWithQueue));
         assertThat(failure).isInstanceOf(WorkOutsideBranchException.class).hasMessageContaining("queue-17");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(bank.branches().find(transaction)).isEmpty();
     }
 
     @Test
-    void aRefusedResourceIsNotLeftOnTheThreadForTheNextRequest() {
+    void rejectedTransactionalResourceIsUnboundFromTheThread() {
         List<Boolean> left = new CopyOnWriteArrayList<>();
         bank.call(transaction, () -> {
             left.add(isQueueLeftBy(() -> work().branch(this::insertWithQueue)));
@@ -298,7 +298,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void theTransactionTravelsToOtherThreadsAndTheBranchDoesNot() {
+    void otherThreadWithTheTransactionContextCanReadButNotWrite() {
         List<Throwable> failures = new CopyOnWriteArrayList<>();
         Member member = bank.call(
                         transaction,
@@ -336,19 +336,19 @@ class SpringInBranchTest {
     }
 
     @Test
-    void workOutsideAnyBranchOfARequestIsRefusedUnlessItOnlyReads() {
+    void localTransactionOutsideABranchIsRejectedUnlessReadOnly() {
         assertThat(failureOf(() -> work().required(() -> insert(""))))
                 .isInstanceOf(WorkOutsideBranchException.class)
                 .hasMessageContaining("@Branch");
         assertThat(committed("")).isFalse();
-        Bank.Answer answer = bank.call(
+        Bank.Response response = bank.call(
                 transaction, () -> work().readOnly(() -> bank.accounts().exists(account)));
-        assertThat(answer.body()).isEqualTo("false");
-        assertThat(answer.members()).isEmpty();
+        assertThat(response.body()).isEqualTo("false");
+        assertThat(response.members()).isEmpty();
     }
 
     @Test
-    void aMethodThatJoinsTheTransactionOfTheRequestWorksInItsBranch() {
+    void distributedTransactionalMethodJoinsTheTransactionOfTheRequest() {
         Member member = bank.call(transaction, () -> work().distributed(() -> work().required(() -> insert(""))))
                 .member();
         assertThat(member.calls()).isEqualTo(1);
@@ -358,22 +358,22 @@ class SpringInBranchTest {
     }
 
     @Test
-    void workAfterTheAnswerIsUnderWayIsRefused() {
-        coordinator.answersAborts();
+    void branchMethodAfterTheResponseIsFlushedFailsAndAborts() {
+        coordinator.stubAborts();
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
-        Bank.Answer answer = bank.call(transaction, () -> {
-            bank.flushAnswer();
+        Bank.Response response = bank.call(transaction, () -> {
+            bank.flushResponse();
             failure.complete(catching(() -> work().branch(() -> insert(""))));
             return 0;
         });
-        assertThat(answer.members()).isEmpty();
+        assertThat(response.members()).isEmpty();
         assertThat(failure.getNow(null)).isInstanceOf(IllegalTransactionStateException.class);
-        assertThat(coordinator.abortsAsked(transaction)).isEqualTo(1);
+        assertThat(coordinator.abortRequestCount(transaction)).isEqualTo(1);
         assertThat(committed("")).isFalse();
     }
 
     @Test
-    void aSwallowedErrorLeavesTheRestOfTheWorkWhole() {
+    void caughtDuplicateKeyErrorLetsTheOtherWritesCommit() {
         Member member = bank.call(
                         transaction,
                         () -> work().branch(() -> {
@@ -389,7 +389,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void aBranchThatLostItsWorkNeverEndsInYes() {
+    void branchVotesNoAfterARollbackStatement() {
         Member member = bank.call(
                         transaction,
                         () -> work().branch(() -> {
@@ -404,26 +404,26 @@ class SpringInBranchTest {
                         .vote())
                 .isEqualTo("NO");
         assertThat(committed("-after")).isFalse();
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
     }
 
     @Test
-    void aSwallowedErrorThatRolledTheWholeBranchBackNeverEndsInYes() {
+    void caughtDeadlockErrorNeverCommitsPartOfTheBranch() {
         bank.accounts().insert(account + "-x");
         bank.accounts().insert(account + "-y");
         TransactionId other = coordinator.transaction();
-        Bank.Answer answer = bank.call(
+        Bank.Response response = bank.call(
                 transaction,
                 () -> work().branch(() -> {
                     insert("");
                     update("-x");
-                    CompletableFuture<Bank.Answer> rival = CompletableFuture.supplyAsync(() -> bank.call(
+                    CompletableFuture<Bank.Response> rival = CompletableFuture.supplyAsync(() -> bank.call(
                             other,
                             () -> work().branch(() -> {
                                 update("-y");
                                 return update("-x");
                             })));
-                    awaitWaiting();
+                    awaitBlockedSession();
                     try {
                         return update("-y");
                     } catch (RuntimeException e) {
@@ -432,12 +432,12 @@ class SpringInBranchTest {
                         rival.exceptionally(e -> null);
                     }
                 }));
-        // H2 rolls one of the two back wholly; whichever it was, no half of it may commit.
-        if (answer.member().vote() == null) {
-            commitAll(answer.member());
+        // H2 rolls back one of the deadlocked branches. That branch must not commit its later writes.
+        if (response.member().vote() == null) {
+            commitAll(response.member());
             assertThat(committed("")).isTrue();
         } else {
-            assertThat(answer.member().vote()).isEqualTo(Vote.NO);
+            assertThat(response.member().vote()).isEqualTo(Vote.NO);
             assertThat(committed("-after")).isFalse();
         }
         coordinator.send(bank.endpoint(), abort(other, Bank.ID));
@@ -447,7 +447,7 @@ class SpringInBranchTest {
         return bank.accounts().jdbc().update("UPDATE account SET balance = balance + 1 WHERE id = ?", account + suffix);
     }
 
-    private void awaitWaiting() {
+    private void awaitBlockedSession() {
         await().atMost(60, TimeUnit.SECONDS)
                 .until(() -> bank.count("information_schema.sessions WHERE blocker_id IS NOT NULL") > 0);
     }

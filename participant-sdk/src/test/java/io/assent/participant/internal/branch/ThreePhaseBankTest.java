@@ -34,7 +34,10 @@ import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
-/** Three-phase commit at a participant: the decision is written down before it is shown, and peers may help. */
+/**
+ * Tests a participant under three-phase commit. It persists the decision before it commits, and can learn the outcome
+ * from its peers.
+ */
 @Tag("2")
 @Tag("F4")
 @Tag("T1")
@@ -44,21 +47,21 @@ import org.springframework.context.annotation.Import;
 @SystemTest
 class ThreePhaseBankTest {
 
-    private static final String FAST = "assent.participant.lookup.after=200ms";
-    private static final String SLOW = "assent.participant.lookup.after=1h";
-    private static final String SLOWEST = "assent.participant.lookup.longest=1h";
+    private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";
+    private static final String LATE_LOOKUP = "assent.participant.lookup.after=1h";
+    private static final String LONG_LOOKUP_BACKOFF = "assent.participant.lookup.longest=1h";
     private static final String PEERS = "assent.participant.peers=true";
     private static final long TERM = 3;
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** A service that soon knows that no coordinator answers. */
+    /** A service that quickly concludes that no coordinator responds. */
     @SpringBootConfiguration(proxyBeanMethods = false)
     @Import(BankApplication.class)
-    static class ImpatientApplication {
+    static class ShortLookupApplication {
 
         @Bean
         CoordinatorClient coordinators(InitiatorProperties properties) {
-            return new ImpatientCoordinatorClient(properties);
+            return new ShortLookupCoordinatorClient(properties);
         }
     }
 
@@ -69,13 +72,13 @@ class ThreePhaseBankTest {
     private TransactionId transaction;
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         coordinator = new FakeCoordinator(71);
         transaction = coordinator.transaction(Protocol.THREE_PHASE);
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         coordinator.close();
     }
 
@@ -117,26 +120,26 @@ class ThreePhaseBankTest {
                 null);
     }
 
-    private void peerTells(BranchState state, List<String> participants) {
-        ReplyForm told = ReplyForm.of(new Reply.StateReported(transaction, "bank-b", state, participants));
+    private void stubPeerState(BranchState state, List<String> participants) {
+        ReplyForm reply = ReplyForm.of(new Reply.StateReported(transaction, "bank-b", state, participants));
         coordinator
                 .server()
                 .stubFor(WireMock.post(urlPathEqualTo("/peer"))
                         .willReturn(aResponse()
                                 .withHeader("Content-Type", "application/json")
-                                .withBody(FakeCoordinator.JSON.writeValueAsString(new ReplyBatch(List.of(told))))));
+                                .withBody(FakeCoordinator.JSON.writeValueAsString(new ReplyBatch(List.of(reply))))));
     }
 
     @Test
-    void aParticipantNamesThatItSpeaksThreePhaseCommit() {
+    void responseListsThreePhaseCommitAsSupported() {
         try (Bank bank = Bank.start(coordinator, folder)) {
             assertThat(work(bank).protocols()).contains(Protocol.TWO_PHASE, Protocol.THREE_PHASE);
         }
     }
 
     @Test
-    void theDecisionIsWrittenDownBeforeItIsAcknowledgedAndNotShownBeforeCommit_F4() {
-        try (Bank bank = Bank.start(coordinator, folder, SLOW, SLOWEST)) {
+    void preCommitIsPersistedBeforeItsAckAndWritesStayInvisibleUntilCommit_F4() {
+        try (Bank bank = Bank.start(coordinator, folder, LATE_LOOKUP, LONG_LOOKUP_BACKOFF)) {
             Member member = preCommitted(bank);
             assertThat(bank.count("assent_known WHERE members LIKE '%bank-a %bank-b %'"))
                     .isEqualTo(1);
@@ -148,61 +151,61 @@ class ThreePhaseBankTest {
     }
 
     @Test
-    void whatIsWrittenDownGoesWithTheHorizon_P7() {
-        try (Bank bank = Bank.start(coordinator, folder, SLOW, SLOWEST)) {
+    void preCommitRecordIsDeletedWhenTheTransactionExpires_P7() {
+        try (Bank bank = Bank.start(coordinator, folder, LATE_LOOKUP, LONG_LOOKUP_BACKOFF)) {
             send(bank, commit(transaction, preCommitted(bank)));
             String horizon = TransactionId.upperBound(new TransactionId.Birth(
                     0, transaction.incarnation(), transaction.birthTerm(), transaction.sequence()));
-            coordinator.knowsHorizon(horizon);
+            coordinator.stubHorizon(horizon);
             coordinator.send(bank.endpoint(), List.of(horizon));
-            await().atMost(SOON).until(() -> bank.count("assent_known") == 0);
+            await().atMost(TIMEOUT).until(() -> bank.count("assent_known") == 0);
         }
     }
 
     @Test
-    void aPreCommittedBranchFinishesAloneWhenNoCoordinatorAnswers() {
-        try (Bank bank = Bank.start(coordinator, folder, ImpatientApplication.class, FAST)) {
+    void preCommittedBranchCommitsIfNoCoordinatorResponds() {
+        try (Bank bank = Bank.start(coordinator, folder, ShortLookupApplication.class, EARLY_LOOKUP)) {
             preCommitted(bank);
-            await().atMost(SOON).until(() -> bank.committed("a"));
+            await().atMost(TIMEOUT).until(() -> bank.committed("a"));
         }
     }
 
     @Test
-    void aPreCommittedBranchFinishesAloneAfterARestart() {
-        try (Bank first = Bank.start(coordinator, folder, SLOW, SLOWEST)) {
+    void preCommittedBranchCommitsAfterARestartIfNoCoordinatorResponds() {
+        try (Bank first = Bank.start(coordinator, folder, LATE_LOOKUP, LONG_LOOKUP_BACKOFF)) {
             preCommitted(first);
         }
-        try (Bank second = Bank.start(coordinator, folder, ImpatientApplication.class, FAST)) {
-            await().atMost(SOON).until(() -> second.committed("a"));
+        try (Bank second = Bank.start(coordinator, folder, ShortLookupApplication.class, EARLY_LOOKUP)) {
+            await().atMost(TIMEOUT).until(() -> second.committed("a"));
         }
     }
 
     @Test
-    void anUncertainBranchTakesTheDecisionFromAPeer_T4() {
-        peerTells(BranchState.PRE_COMMITTED, List.of(Bank.ID, "bank-b"));
-        try (Bank bank = Bank.start(coordinator, folder, ImpatientApplication.class, FAST, PEERS)) {
+    void inDoubtBranchCommitsIfAPeerIsPreCommitted_T4() {
+        stubPeerState(BranchState.PRE_COMMITTED, List.of(Bank.ID, "bank-b"));
+        try (Bank bank = Bank.start(coordinator, folder, ShortLookupApplication.class, EARLY_LOOKUP, PEERS)) {
             prepared(bank);
-            await().atMost(SOON).until(() -> bank.committed("a"));
+            await().atMost(TIMEOUT).until(() -> bank.committed("a"));
             assertThat(bank.count("assent_known")).isEqualTo(1);
         }
     }
 
     @Test
-    void anUncertainBranchAbortsBecauseAPeerHasAborted() {
-        peerTells(BranchState.ABORTED, List.of());
-        try (Bank bank = Bank.start(coordinator, folder, ImpatientApplication.class, FAST, PEERS)) {
+    void inDoubtBranchAbortsIfAPeerHasAborted() {
+        stubPeerState(BranchState.ABORTED, List.of());
+        try (Bank bank = Bank.start(coordinator, folder, ShortLookupApplication.class, EARLY_LOOKUP, PEERS)) {
             prepared(bank);
-            await().atMost(SOON).until(() -> bank.fact(transaction, "A"));
+            await().atMost(TIMEOUT).until(() -> bank.hasRecord(transaction, "A"));
             assertThat(bank.committed("a")).isFalse();
         }
     }
 
     @Test
-    void anUncertainBranchStaysSoWhileItsPeersAre_T2() {
-        peerTells(BranchState.PREPARED, List.of());
-        try (Bank bank = Bank.start(coordinator, folder, ImpatientApplication.class, FAST, PEERS)) {
+    void branchStaysInDoubtWhileItsPeersAreOnlyPrepared_T2() {
+        stubPeerState(BranchState.PREPARED, List.of());
+        try (Bank bank = Bank.start(coordinator, folder, ShortLookupApplication.class, EARLY_LOOKUP, PEERS)) {
             prepared(bank);
-            await().atMost(SOON)
+            await().atMost(TIMEOUT)
                     .until(() -> coordinator
                                     .server()
                                     .findAll(WireMock.postRequestedFor(urlPathEqualTo("/peer")))
@@ -213,32 +216,32 @@ class ThreePhaseBankTest {
     }
 
     @Test
-    void whoHasNotVotedWritesItsTombstoneBeforeItTellsAPeer() {
+    void unpreparedBranchPersistsItsAbortBeforeReplyingToAPeerInquiry() {
         try (Bank bank = Bank.start(coordinator, folder, PEERS)) {
             work(bank);
-            HttpResponse<String> answer = inquire(bank, transaction);
-            assertThat(answer.statusCode()).isEqualTo(200);
-            assertThat(answer.body()).contains("\"ABORTED\"");
-            assertThat(bank.fact(transaction, "A")).isTrue();
+            HttpResponse<String> response = inquire(bank, transaction);
+            assertThat(response.statusCode()).isEqualTo(200);
+            assertThat(response.body()).contains("\"ABORTED\"");
+            assertThat(bank.hasRecord(transaction, "A")).isTrue();
         }
     }
 
     @Test
-    void aPeerIsRefusedAndNothingIsWrittenWherePeersMayNotAsk() {
+    void peerInquiryIsRejectedWithoutWritesIfPeersAreDisabled() {
         try (Bank bank = Bank.start(coordinator, folder)) {
-            HttpResponse<String> answer = inquire(bank, transaction);
-            assertThat(answer.statusCode()).isEqualTo(403);
-            assertThat(answer.body()).contains(ProblemType.FORBIDDEN.urn()).contains("assent.participant.peers");
+            HttpResponse<String> response = inquire(bank, transaction);
+            assertThat(response.statusCode()).isEqualTo(403);
+            assertThat(response.body()).contains(ProblemType.FORBIDDEN.urn()).contains("assent.participant.peers");
             assertThat(bank.count("assent_branch")).isZero();
         }
     }
 
     @Test
-    void aPeerIsRefusedAndNothingIsWrittenForAnotherProtocol_T1() {
+    void peerInquiryAboutATwoPhaseTransactionIsRejectedWithoutWrites_T1() {
         try (Bank bank = Bank.start(coordinator, folder, PEERS)) {
-            HttpResponse<String> answer = inquire(bank, coordinator.transaction());
-            assertThat(answer.statusCode()).isEqualTo(403);
-            assertThat(answer.body()).contains(ProblemType.FORBIDDEN.urn());
+            HttpResponse<String> response = inquire(bank, coordinator.transaction());
+            assertThat(response.statusCode()).isEqualTo(403);
+            assertThat(response.body()).contains(ProblemType.FORBIDDEN.urn());
             assertThat(bank.count("assent_branch")).isZero();
         }
     }

@@ -38,7 +38,10 @@ import org.springframework.context.annotation.Import;
 import org.springframework.web.client.RestClient;
 import tools.jackson.databind.JsonNode;
 
-/** One transfer over two services is one trace, with a real tracer and a coordinator that knows nothing of it. */
+/**
+ * Tests that a transaction across two services forms one trace. The services have a real tracer, and the coordinator
+ * has none.
+ */
 class TraceOfTransferTest {
 
     private static final Collection<MutableSpan> SPANS = new ConcurrentLinkedQueue<>();
@@ -52,7 +55,7 @@ class TraceOfTransferTest {
 
     private final TransactionId transaction = coordinator.transaction();
 
-    /** A bank with a tracer, as Boot makes one for an application that names one of its starters for tracing. */
+    /** A bank with a tracer like the one that Spring Boot's tracing starters configure. */
     @SpringBootConfiguration(proxyBeanMethods = false)
     @Import(BankApplication.class)
     static class TracedBank {
@@ -102,11 +105,11 @@ class TraceOfTransferTest {
     }
 
     @BeforeEach
-    void answer() {
+    void stubCoordinator() {
         SPANS.clear();
-        coordinator.begins(transaction);
-        coordinator.answersAborts();
-        coordinator.answersCommits(transaction);
+        coordinator.stubBegin(transaction);
+        coordinator.stubAborts();
+        coordinator.stubCommit(transaction);
     }
 
     private static Object openAccount() {
@@ -125,31 +128,31 @@ class TraceOfTransferTest {
                 .orElseThrow(() -> new AssertionError("No span " + name + " in " + SPANS));
     }
 
-    private static void isPartOf(String name, String parent) {
+    private static void assertChildOf(String name, String parent) {
         assertThat(span(name).traceId()).isEqualTo(span(parent).traceId());
         assertThat(span(name).parentId()).as(name).isEqualTo(span(parent).id());
     }
 
     @Test
-    void joinsTheTransactionItsCommitAndTheBranchesToTheCallsOfTheApplication() throws Exception {
+    void transactionCommitAndBranchSpansOfBothServicesFormOneTrace() throws Exception {
         from.work().distributed(() -> {
             from.work().required(() -> from.accounts().insert(UUID.randomUUID().toString()));
             return openAccount();
         });
-        for (JsonNode branch : coordinator.committed(transaction).get("branches")) {
+        for (JsonNode branch : coordinator.commitRequest(transaction).get("branches")) {
             Member member = FakeCoordinator.JSON.treeToValue(branch, Member.class);
             coordinator.send(member.endpoint(), prepare(transaction, member));
             coordinator.send(member.endpoint(), commit(transaction, member));
         }
 
-        // The answer of a request may be there before its span is.
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> isPartOf("http post /accounts/{id}", "http post"));
-        isPartOf("http post", "transaction Work.distributed");
-        isPartOf("commit", "transaction Work.distributed");
-        isPartOf("prepare " + Bank.ID, "transaction Work.distributed");
-        isPartOf("commit " + Bank.ID, "transaction Work.distributed");
-        isPartOf("prepare bank-b", "http post /accounts/{id}");
-        isPartOf("commit bank-b", "http post /accounts/{id}");
+        // A response may arrive before the server's span has ended.
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertChildOf("http post /accounts/{id}", "http post"));
+        assertChildOf("http post", "transaction Work.distributed");
+        assertChildOf("commit", "transaction Work.distributed");
+        assertChildOf("prepare " + Bank.ID, "transaction Work.distributed");
+        assertChildOf("commit " + Bank.ID, "transaction Work.distributed");
+        assertChildOf("prepare bank-b", "http post /accounts/{id}");
+        assertChildOf("commit bank-b", "http post /accounts/{id}");
         assertThat(span("transaction Work.distributed").tags())
                 .containsEntry("assent.transaction.id", transaction.toString())
                 .containsEntry("protocol", "two_phase");
@@ -159,7 +162,7 @@ class TraceOfTransferTest {
     }
 
     @Test
-    void showsWhatFailedAndWhatWasRolledBack() {
+    void failedTransactionRecordsItsErrorAndAbortAndRollbackSpans() {
         assertThatThrownBy(() -> from.work().distributed(() -> {
                     from.work()
                             .required(() ->
@@ -169,7 +172,7 @@ class TraceOfTransferTest {
                 .hasMessage("too poor");
 
         assertThat(span("transaction Work.distributed").error()).hasMessage("too poor");
-        isPartOf("abort", "transaction Work.distributed");
-        isPartOf("rollback " + Bank.ID, "transaction Work.distributed");
+        assertChildOf("abort", "transaction Work.distributed");
+        assertChildOf("rollback " + Bank.ID, "transaction Work.distributed");
     }
 }

@@ -17,15 +17,15 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The end of a service while its recovery is inside a call of the database. */
+/** Tests the shutdown of a service while its recovery is in a database call. */
 @Tag("P8")
-class RecoveryEndTest {
+class RecoveryShutdownTest {
 
     private final CountDownLatch inside = new CountDownLatch(1);
     private final CountDownLatch mayEnd = new CountDownLatch(1);
     private final CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
 
-    /** What the database does for a while; H2 would close the file of the database if this were interrupted. */
+    /** Simulates a slow database call. H2 would close its file if the thread were interrupted. */
     private Set<Object> listing() {
         inside.countDown();
         try {
@@ -38,11 +38,11 @@ class RecoveryEndTest {
     }
 
     @Test
-    void shutdownDoesNotInterruptWhoIsInsideTheDatabase_P8() throws Exception {
+    void shutdownDoesNotInterruptARunningDatabaseCall_P8() throws Exception {
         BranchResource resource = stub(BranchResource.class, "prepared", this::listing);
         Ledger ledger = stub(Ledger.class, "isForgotten", () -> false);
         CoordinatorClient coordinators = stub(CoordinatorClient.class, "", () -> {
-            throw new CoordinatorUnavailableException("nobody answers", null);
+            throw new CoordinatorUnavailableException("no coordinator responds", null);
         });
         NoticeCounters notices = new NoticeCounters("bank-a");
         Branches branches =
@@ -66,11 +66,11 @@ class RecoveryEndTest {
         ending.join();
     }
 
-    /** One whose method of this name does this; of the others none matters here. */
-    static <T> T stub(Class<T> type, String name, Supplier<Object> answer) {
+    /** Returns a stub whose methods with this name prefix call the supplier. Other methods return null. */
+    static <T> T stub(Class<T> type, String name, Supplier<Object> result) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, args) -> method.getName().startsWith(name) ? answer.get() : null));
+                (proxy, method, args) -> method.getName().startsWith(name) ? result.get() : null));
     }
 }

@@ -31,8 +31,11 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.dao.DuplicateKeyException;
 
-/** What applications work with, in branches on every engine, with no more settings than {@code spring.datasource.*}. */
-class EveryEngineTest {
+/**
+ * Tests that JDBC, JPA, Spring Data and MyBatis share one branch on each database, configured only by
+ * {@code spring.datasource.*}.
+ */
+class DataAccessFrameworksTest {
 
     @SpringBootConfiguration(proxyBeanMethods = false)
     @Import(BankApplication.class)
@@ -63,33 +66,33 @@ class EveryEngineTest {
     private Path folder;
 
     @Test
-    void onH2() throws SQLException {
-        everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
+    void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnH2() throws SQLException {
+        assertFrameworksShareOneBranch(
                 DatabaseServer.h2().newDatabase());
     }
 
     @Test
     @SystemTest
-    void onPostgres() throws SQLException {
-        everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
+    void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnPostgres() throws SQLException {
+        assertFrameworksShareOneBranch(
                 DatabaseServer.postgres().newDatabase());
     }
 
     @Test
     @SystemTest
-    void onMariaDb() throws SQLException {
-        everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
+    void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnMariaDb() throws SQLException {
+        assertFrameworksShareOneBranch(
                 DatabaseServer.mariaDb().newDatabase());
     }
 
     @Test
     @SystemTest
-    void onMariaDbByTheDriverOfMySql() throws SQLException {
-        everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(
+    void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnMariaDbWithTheMySqlDriver() throws SQLException {
+        assertFrameworksShareOneBranch(
                 DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:"));
     }
 
-    private void everyFrameworkWorksInABranchThatCommitsOrRollsBackAsAWhole(String url) throws SQLException {
+    private void assertFrameworksShareOneBranch(String url) throws SQLException {
         try (FakeCoordinator coordinator = new FakeCoordinator(111);
                 Bank bank = Bank.start(
                         coordinator,

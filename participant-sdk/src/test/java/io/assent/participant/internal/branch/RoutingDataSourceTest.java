@@ -31,8 +31,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
-/** A data source that chooses the database of a tenant: only one of them is the participant's. */
-class RoutingTest {
+/**
+ * Tests a data source that routes to a database for each tenant. Only one of the databases belongs to the participant.
+ */
+class RoutingDataSourceTest {
 
     private static final ThreadLocal<@Nullable String> TENANT = new ThreadLocal<>();
 
@@ -103,7 +105,7 @@ class RoutingTest {
         }
     }
 
-    private Bank.Answer insertAs(String tenant, CompletableFuture<Throwable> failure) {
+    private Bank.Response insertAs(String tenant, CompletableFuture<Throwable> failure) {
         return bank.call(transaction, () -> {
             TENANT.set(tenant);
             try {
@@ -117,13 +119,13 @@ class RoutingTest {
         });
     }
 
-    private long inTwo() {
+    private long rowsOfSecondTenant() {
         return new JdbcTemplate(bank.context().getBean("two", DataSource.class))
                 .queryForObject("SELECT COUNT(*) FROM account", Long.class);
     }
 
     @Test
-    void workForTheTenantOfTheParticipantIsInTheBranch() {
+    void writeRoutedToTheParticipantsDatabaseCommitsWithTheBranch() {
         Member member = insertAs("one", new CompletableFuture<>()).member();
         assertThat(bank.committed(account)).isFalse();
         coordinator.send(bank.endpoint(), prepare(transaction, member));
@@ -132,19 +134,19 @@ class RoutingTest {
     }
 
     @Test
-    void workForAnotherTenantIsRefusedByNameAndNeverLandsInTheDatabaseOfTheParticipant() {
+    void writeRoutedToAnotherDatabaseIsRejectedAndChangesNeitherDatabase() {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
         insertAs("two", failure);
         assertThat(failure.getNow(new AssertionError("nothing was thrown")))
                 .hasStackTraceContaining(WorkOutsideBranchException.class.getName())
                 .hasStackTraceContaining("\"two\"");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(bank.committed(account)).isFalse();
-        assertThat(inTwo()).isZero();
+        assertThat(rowsOfSecondTenant()).isZero();
     }
 
     @Test
-    void aStatementWithoutABranchIsRefusedForEveryTenant() {
+    void writeOutsideABranchIsRejectedForEveryTenant() {
         for (String tenant : new String[] {"one", "two"}) {
             Callable<?> insert = () -> {
                 TENANT.set(tenant);
@@ -157,11 +159,11 @@ class RoutingTest {
             assertThatThrownBy(() -> bank.work().distributed(insert)).isInstanceOf(WorkOutsideBranchException.class);
         }
         assertThat(bank.committed(account)).isFalse();
-        assertThat(inTwo()).isZero();
+        assertThat(rowsOfSecondTenant()).isZero();
     }
 
     @Test
-    void startIsRefusedWhereNobodySaysWhichOneTheParticipantIs(@TempDir Path folder) {
+    void startupFailsIfTheParticipantsDataSourceIsNotConfigured(@TempDir Path folder) {
         assertThatThrownBy(() -> Bank.start(coordinator, folder, Tenants.class).close())
                 .rootCause()
                 .isInstanceOf(StartupRefusedException.class)

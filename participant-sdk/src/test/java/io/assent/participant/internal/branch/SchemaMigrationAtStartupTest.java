@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A start that changes the application's tables: on a new database, and after a run that left a branch in doubt, whose locks
- * the change waits for.
+ * Tests that schema changes at startup complete although an earlier run has left a branch in doubt, which holds locks
+ * that the changes need.
  */
 @Timeout(300)
 @SystemTest
-class ChangesAtStartTest {
+class SchemaMigrationAtStartupTest {
 
     private static final String[] NO_FLYWAY = {"spring.flyway.enabled=false", "spring.sql.init.mode=never"};
 
@@ -42,13 +42,13 @@ class ChangesAtStartTest {
     private FakeCoordinator coordinator;
 
     @BeforeEach
-    void begin() throws IOException {
+    void setUp() throws IOException {
         coordinator = new FakeCoordinator(112);
         migration("V1__accounts", "CREATE TABLE account (id VARCHAR(40) PRIMARY KEY, balance INTEGER NOT NULL)");
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         coordinator.close();
     }
 
@@ -57,32 +57,32 @@ class ChangesAtStartTest {
     }
 
     @Test
-    void byFlywayOnPostgres() throws Exception {
-        flywayMigratesANewDatabaseAndOneWithABranchInDoubt(
+    void flywayMigrationCompletesOnceAnInDoubtBranchIsRecoveredOnPostgres() throws Exception {
+        assertFlywayMigratesAfterRecovery(
                 DatabaseServer.postgres().newDatabase(),
                 "SELECT query FROM pg_stat_activity WHERE query LIKE 'ALTER TABLE account ADD%'");
     }
 
     @Test
-    void byFlywayOnMariaDb() throws Exception {
-        flywayMigratesANewDatabaseAndOneWithABranchInDoubt(
+    void flywayMigrationCompletesOnceAnInDoubtBranchIsRecoveredOnMariaDb() throws Exception {
+        assertFlywayMigratesAfterRecovery(
                 DatabaseServer.mariaDb().newDatabase(),
                 "SELECT info FROM information_schema.processlist WHERE info LIKE 'ALTER TABLE account ADD%'");
     }
 
     @Test
-    void byHibernateOnPostgres() throws Exception {
-        hibernateMakesTablesAnewOfWhichABranchInDoubtHoldsRows(
+    void inDoubtBranchIsRecoveredBeforeHibernateRecreatesTablesOnPostgres() throws Exception {
+        assertHibernateRecreatesTablesAfterRecovery(
                 DatabaseServer.postgres().newDatabase());
     }
 
     @Test
-    void byHibernateOnMariaDb() throws Exception {
-        hibernateMakesTablesAnewOfWhichABranchInDoubtHoldsRows(
+    void inDoubtBranchIsRecoveredBeforeHibernateRecreatesTablesOnMariaDb() throws Exception {
+        assertHibernateRecreatesTablesAfterRecovery(
                 DatabaseServer.mariaDb().newDatabase());
     }
 
-    private void flywayMigratesANewDatabaseAndOneWithABranchInDoubt(String url, String runningMigrations) throws Exception {
+    private void assertFlywayMigratesAfterRecovery(String url, String runningMigrations) throws Exception {
         TransactionId transaction = leaveInDoubt(url);
         // The outcome becomes known only when the migration is already waiting for the branch's locks.
         CompletableFuture<Void> outcomeKnown = CompletableFuture.runAsync(
@@ -91,7 +91,7 @@ class ChangesAtStartTest {
                         await().atMost(2, TimeUnit.MINUTES)
                                 .until(() -> !query(url, runningMigrations).isEmpty());
                     } finally {
-                        coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
+                        coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
                     }
                 },
                 task -> Thread.ofPlatform().start(task));
@@ -103,9 +103,9 @@ class ChangesAtStartTest {
         }
     }
 
-    private void hibernateMakesTablesAnewOfWhichABranchInDoubtHoldsRows(String url) throws Exception {
+    private void assertHibernateRecreatesTablesAfterRecovery(String url) throws Exception {
         TransactionId transaction = leaveInDoubt(url, NO_FLYWAY);
-        coordinator.knowsOutcome(transaction, Bank.ID, "COMMITTED");
+        coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
         List<String> settings = new ArrayList<>(List.of("spring.jpa.hibernate.ddl-auto=create"));
         Collections.addAll(settings, NO_FLYWAY);
         try (Bank bank = start(url, settings.toArray(String[]::new))) {

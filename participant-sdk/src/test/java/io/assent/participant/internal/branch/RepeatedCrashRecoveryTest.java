@@ -18,17 +18,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A participant is killed, settles a prepared branch after its start, and is killed again. H2 keeps the name of a branch
- * that was settled after a restart, and lists under it whatever runs in its place at the next kill (section 1.8).
+ * Tests a participant that is killed, completes a prepared branch after its restart, and is killed again. H2 keeps the
+ * name of that branch, and after the second kill lists unrelated, unprepared work under it.
  */
 @FullTierTest
-class KilledAgainBankTest {
+class RepeatedCrashRecoveryTest {
 
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final List<String> IN_FLIGHT = List.of("in-flight-1", "in-flight-2", "in-flight-3");
 
     @Test
-    void workThatWasNeverPreparedIsNotCommittedUnderTheNameOfASettledBranch(@TempDir Path folder) throws Exception {
+    void secondCrashDoesNotCommitUnpreparedWorkUnderTheIdOfARecoveredBranch(@TempDir Path folder) throws Exception {
         try (FakeCoordinator coordinator = new FakeCoordinator(72)) {
             TransactionId settled = coordinator.transaction();
             Member member;
@@ -43,15 +43,15 @@ class KilledAgainBankTest {
                 for (String account : IN_FLIGHT) {
                     BankProcess.member(second.insert(coordinator.transaction(), account));
                 }
-                // A commit of somebody else writes what is in flight to the disk too.
+                // Committing another transaction's tombstone also flushes the unprepared work to disk.
                 TransactionId other = coordinator.transaction();
                 assertThat(type(coordinator, second.endpoint(), abort(other, Bank.ID)))
                         .isEqualTo("ACK");
                 second.kill();
             }
-            coordinator.knowsOutcome(settled, Bank.ID, "COMMITTED");
+            coordinator.stubOutcome(settled, Bank.ID, "COMMITTED");
             try (Bank bank = Bank.start(coordinator, folder)) {
-                await().atMost(SOON).until(() -> nothingIsInDoubt(bank));
+                await().atMost(TIMEOUT).until(() -> nothingIsInDoubt(bank));
                 assertThat(type(coordinator, bank.endpoint(), commit(settled, member)))
                         .isEqualTo("ACK");
                 assertThat(bank.committed("settled")).isTrue();

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a participant makes ready, refuses and does without when it starts. */
-class BankStartTest {
+/** Tests how a participant sets up its database at startup, and which configurations it rejects. */
+class ParticipantStartupTest {
 
     @TempDir
     private Path folder;
@@ -21,53 +21,53 @@ class BankStartTest {
     private FakeCoordinator coordinator;
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         coordinator = new FakeCoordinator(101);
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         coordinator.close();
     }
 
-    private void assertRefused(String says, String... settings) {
+    private void assertRejected(String message, String... settings) {
         assertThatThrownBy(() -> Bank.start(coordinator, folder, settings).close())
                 .hasRootCauseInstanceOf(StartupRefusedException.class)
                 .rootCause()
-                .hasMessageContaining(says);
+                .hasMessageContaining(message);
     }
 
     @Test
-    void tablesAreCreatedOrOnlyLookedFor() {
-        assertRefused("assent_branch is missing", "assent.participant.schema=validate");
+    void tablesAreCreatedByDefaultAndMustExistInValidateMode() {
+        assertRejected("assent_branch is missing", "assent.participant.schema=validate");
         Bank.start(coordinator, folder).close();
         Bank.start(coordinator, folder, "assent.participant.schema=validate").close();
     }
 
     @Test
-    void databaseBelongsToOneParticipantForGood() {
+    void startupFailsIfTheDatabaseBelongsToAnotherParticipant() {
         Bank.start(coordinator, folder).close();
-        assertRefused("belongs to participant \"bank-a\"", "assent.participant.id=bank-b");
+        assertRejected("belongs to participant \"bank-a\"", "assent.participant.id=bank-b");
     }
 
     @Test
-    void participantThatOtherHostsReachNeedsASecret() {
-        assertRefused(
+    void startupFailsWithoutASecretIfOtherHostsCanReachTheParticipant() {
+        assertRejected(
                 "could commit or roll back its branches",
                 "server.address=0.0.0.0",
                 "assent.participant.url=http://10.0.0.1:8091");
     }
 
     @Test
-    void urlThatLeadsPastTheContextPathIsRefusedWithTheRightOne() {
-        assertRefused(
+    void startupFailsIfTheParticipantUrlLacksTheContextPath() {
+        assertRejected(
                 "lacks the context path /shop",
                 "server.servlet.context-path=/shop",
                 "assent.participant.url=http://127.0.0.1:8091/");
     }
 
     @Test
-    void hostNameWithAnUnderscoreIsNamedAsTheReason() {
+    void startupFailsIfTheParticipantHostNameContainsAnUnderscore() {
         assertThatThrownBy(() -> Bank.start(coordinator, folder, "assent.participant.url=http://bank_a:8091")
                         .close())
                 .rootCause()
@@ -75,19 +75,19 @@ class BankStartTest {
     }
 
     @Test
-    void withoutANetworkLocalTransactionsWorkAndBranchesTakeWork() throws Exception {
+    void localTransactionsAndBranchesWorkWhileCoordinatorsAreUnreachable() throws Exception {
         try (Bank bank = Bank.start(coordinator, folder, "assent.coordinators=http://127.0.0.1:1")) {
             bank.work().required(() -> bank.accounts().insert("local"));
             assertThat(bank.committed("local")).isTrue();
             TransactionId transaction = coordinator.transaction();
-            Bank.Answer answer = bank.call(
+            Bank.Response response = bank.call(
                     transaction,
                     () -> bank.work().branch(() -> bank.accounts().insert("branch")),
                     "Assent-Path",
                     "proven");
-            assertThat(answer.status()).isEqualTo(200);
+            assertThat(response.status()).isEqualTo(200);
             assertThat(coordinator
-                            .send(bank.endpoint(), prepare(transaction, answer.member()))
+                            .send(bank.endpoint(), prepare(transaction, response.member()))
                             .orElseThrow()
                             .vote())
                     .isEqualTo("YES");
@@ -96,7 +96,7 @@ class BankStartTest {
     }
 
     @Test
-    void writeDelayOfH2IsSetToZeroSoThatWhatIsAcknowledgedIsDurable() {
+    void startupSetsTheWriteDelayOfH2ToZero() {
         try (Bank bank = Bank.start(coordinator, folder)) {
             assertThat(bank.accounts()
                             .jdbc()
@@ -110,7 +110,7 @@ class BankStartTest {
     }
 
     @Test
-    void urlThatLetsH2DelayWritesAgainWithEveryConnectionIsRefused() {
-        assertRefused("before they are durable", "spring.datasource.url=" + Bank.database(folder) + ";write_delay=500");
+    void startupFailsIfTheH2UrlSetsAWriteDelay() {
+        assertRejected("before they are durable", "spring.datasource.url=" + Bank.database(folder) + ";write_delay=500");
     }
 }

@@ -18,14 +18,14 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The client of the coordinators, but that it soon gives a look-up up which none of them answers. */
-final class ImpatientCoordinatorClient implements CoordinatorClient {
+/** A coordinator client that stops retrying a failed outcome lookup after a short time. */
+final class ShortLookupCoordinatorClient implements CoordinatorClient {
 
-    private static final Duration PATIENCE = Duration.ofMillis(500);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofMillis(500);
 
     private final CoordinatorClient client;
 
-    ImpatientCoordinatorClient(InitiatorProperties properties) {
+    ShortLookupCoordinatorClient(InitiatorProperties properties) {
         this.client = new RestCoordinatorClient(
                 properties.coordinators(),
                 properties.security().secret(),
@@ -35,7 +35,7 @@ final class ImpatientCoordinatorClient implements CoordinatorClient {
 
     @Override
     public LookupAnswer lookup(List<LookupRequest.Item> branches, Deadline until) {
-        return client.lookup(branches, Deadline.in(PATIENCE));
+        return client.lookup(branches, Deadline.in(LOOKUP_TIMEOUT));
     }
 
     @Override

@@ -29,8 +29,8 @@ import org.springframework.stereotype.Repository;
 import org.springframework.transaction.TransactionExecutionListener;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The SDK takes nothing from an application: no name, no type, no setting. */
-class GuestTest {
+/** Tests that the SDK does not conflict with an application's bean names, bean types or settings. */
+class ApplicationCoexistenceTest {
 
     @RegisterExtension
     static final RunningBank RUNNING = new RunningBank(
@@ -44,7 +44,7 @@ class GuestTest {
     private final FakeCoordinator coordinator = RUNNING.coordinator();
     private final Bank bank = RUNNING.bank();
 
-    /** An application with beans of its own whose names and types are common, and a pool that it makes itself. */
+    /** An application that defines its own pool, and beans with common names and types. */
     @SpringBootConfiguration
     @EnableAutoConfiguration
     @Import({BankApplication.AccountController.class, Host.Branches.class})
@@ -105,7 +105,7 @@ class GuestTest {
     }
 
     @Test
-    void allBeansOfTheSdkHaveNamesThatNobodyElseGives() {
+    void allSdkBeanNamesHaveAnAssentPrefix() {
         DefaultListableBeanFactory beans =
                 (DefaultListableBeanFactory) bank.context().getBeanFactory();
         assertThat(Arrays.stream(beans.getBeanDefinitionNames()).filter(name -> isOfSdk(beans.getBeanDefinition(name))))
@@ -119,7 +119,7 @@ class GuestTest {
     }
 
     @Test
-    void typesThatApplicationsLookForAreStillTheirOwn() {
+    void sdkDoesNotDisplaceApplicationBeansOfCommonTypes() {
         assertThat(bank.context().getBeanNamesForType(Supplier.class)).containsExactly("workshop");
         assertThat(bank.context().getBeanNamesForType(TaskExecutor.class)).contains("horizons");
         assertThat(bank.context().getBeanNamesForType(JsonMapper.class)).containsExactly("identity");
@@ -127,7 +127,7 @@ class GuestTest {
     }
 
     @Test
-    void lazyUnderAContextPathAndOnVirtualThreadsItTakesPart() {
+    void branchCommitsWithLazyInitializationAContextPathAndVirtualThreads() {
         TransactionId transaction = coordinator.transaction();
         String account = UUID.randomUUID().toString();
 

@@ -31,8 +31,11 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A statement without a local transaction commits by itself: inside a distributed one it may only read. */
-class StatementOutsideUnitTest {
+/**
+ * Tests that a statement outside a branch can only read during a distributed transaction, because a write would commit
+ * independently.
+ */
+class StatementOutsideBranchTest {
 
     @RegisterExtension
     static final RunningBank RUNNING = new RunningBank(141);
@@ -44,7 +47,7 @@ class StatementOutsideUnitTest {
 
     /** Changes the account "-x", or the tables, with the application's data source. */
     @FunctionalInterface
-    interface Way {
+    interface Write {
         void change(DataSource dataSource, String account) throws Exception;
     }
 
@@ -53,11 +56,11 @@ class StatementOutsideUnitTest {
         void run(Statement statement) throws Exception;
     }
 
-    private static Named<Way> way(String name, Way way) {
-        return Named.of(name, way);
+    private static Named<Write> write(String name, Write write) {
+        return Named.of(name, write);
     }
 
-    private static Way plain(Statements work) {
+    private static Write plain(Statements work) {
         return (dataSource, account) -> {
             try (Connection connection = dataSource.getConnection();
                     Statement statement = connection.createStatement()) {
@@ -66,36 +69,36 @@ class StatementOutsideUnitTest {
         };
     }
 
-    static Stream<Named<Way>> ways() {
+    static Stream<Named<Write>> writes() {
         String insert = "INSERT INTO account (id, balance) VALUES (?, 7)";
         return Stream.of(
-                way("JdbcTemplate", (database, id) -> new JdbcTemplate(database).update(insert, id)),
-                way(
+                write("JdbcTemplate", (database, id) -> new JdbcTemplate(database).update(insert, id)),
+                write(
                         "a batch",
                         (database, id) ->
                                 new JdbcTemplate(database).batchUpdate(insert, List.<Object[]>of(new Object[] {id}))),
-                way(
-                        "a batch of texts",
+                write(
+                        "a batch of SQL strings",
                         (database, id) -> new JdbcTemplate(database).batchUpdate("SELECT 1", "DELETE FROM account")),
-                way(
+                write(
                         "JdbcClient",
                         (database, id) -> JdbcClient.create(database)
                                 .sql(insert)
                                 .param(id)
                                 .update()),
-                way(
+                write(
                         "SimpleJdbcInsert",
                         (database, id) -> new SimpleJdbcInsert(database)
                                 .withTableName("ACCOUNT")
                                 .execute(Map.of("id", id, "balance", 7))),
-                way("a plain connection", (database, id) -> {
+                write("a plain connection", (database, id) -> {
                     try (Connection connection = database.getConnection();
                             PreparedStatement statement = connection.prepareStatement(insert)) {
                         statement.setString(1, id);
                         statement.execute();
                     }
                 }),
-                way("a transaction by hand", (database, id) -> {
+                write("a manual JDBC transaction", (database, id) -> {
                     try (Connection connection = database.getConnection();
                             Statement statement = connection.createStatement()) {
                         connection.setAutoCommit(false);
@@ -103,7 +106,7 @@ class StatementOutsideUnitTest {
                         connection.commit();
                     }
                 }),
-                way("rows of a query", (database, id) -> {
+                write("an updatable result set", (database, id) -> {
                     try (Connection connection = database.getConnection();
                             Statement statement = connection.createStatement(
                                     ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_UPDATABLE);
@@ -112,24 +115,24 @@ class StatementOutsideUnitTest {
                         rows.deleteRow();
                     }
                 }),
-                way("a procedure", (database, id) -> new JdbcTemplate(database).execute("CALL ABS(1)")),
-                way("DDL", plain(statement -> statement.execute("CREATE TABLE slipped (id INT)"))),
-                way(
-                        "a lock that would be gone",
+                write("a procedure", (database, id) -> new JdbcTemplate(database).execute("CALL ABS(1)")),
+                write("DDL", plain(statement -> statement.execute("CREATE TABLE slipped (id INT)"))),
+                write(
+                        "SELECT FOR UPDATE",
                         plain(statement -> statement.executeQuery("SELECT * FROM account FOR UPDATE"))),
-                way(
-                        "a query that changes",
+                write(
+                        "a query that deletes rows",
                         plain(statement -> statement.executeQuery("SELECT * FROM OLD TABLE (DELETE FROM account)"))),
-                way(
+                write(
                         "a second statement in one string",
                         plain(statement -> statement.execute("SELECT 1; DELETE FROM account"))));
     }
 
     @BeforeEach
-    void begin() {
-        coordinator.begins(transaction);
-        coordinator.answersAborts();
-        coordinator.answersCommits(transaction);
+    void setUp() {
+        coordinator.stubBegin(transaction);
+        coordinator.stubAborts();
+        coordinator.stubCommit(transaction);
         bank.accounts().insert(account);
     }
 
@@ -158,10 +161,10 @@ class StatementOutsideUnitTest {
     }
 
     @ParameterizedTest
-    @MethodSource("ways")
-    void aChangeWithoutTransactionalIsRefusedInTheMethodThatBeganTheTransaction(Way way) {
+    @MethodSource("writes")
+    void writeWithoutTransactionalIsRejectedInTheInitiator(Write write) {
         assertThatThrownBy(() -> bank.work().distributed(() -> {
-                    way.change(dataSource(), account + "-x");
+                    write.change(dataSource(), account + "-x");
                     return 0;
                 }))
                 .isInstanceOf(WorkOutsideBranchException.class)
@@ -170,10 +173,10 @@ class StatementOutsideUnitTest {
     }
 
     @ParameterizedTest
-    @MethodSource("ways")
-    void aChangeWithoutBranchIsRefusedInACalledService(Way way) {
+    @MethodSource("writes")
+    void writeWithoutABranchIsRejectedInACalledService(Write write) {
         assertThat(failureInCall(() -> {
-                    way.change(dataSource(), account + "-x");
+                    write.change(dataSource(), account + "-x");
                     return 0;
                 }))
                 .isInstanceOf(WorkOutsideBranchException.class)
@@ -182,25 +185,25 @@ class StatementOutsideUnitTest {
     }
 
     @Test
-    void readingStaysFreeAndBeginsNothing() throws Exception {
+    void readIsAllowedAndBeginsNoTransactionOrBranch() throws Exception {
         assertThat(bank.work().distributed(() -> bank.accounts().exists(account)))
                 .isTrue();
-        assertThat(coordinator.begun()).isZero();
-        Bank.Answer answer = bank.call(transaction, () -> bank.accounts().exists(account));
-        assertThat(answer.body()).isEqualTo("true");
-        assertThat(answer.members()).isEmpty();
+        assertThat(coordinator.beginRequestCount()).isZero();
+        Bank.Response response = bank.call(transaction, () -> bank.accounts().exists(account));
+        assertThat(response.body()).isEqualTo("true");
+        assertThat(response.members()).isEmpty();
     }
 
     @Test
-    void supportsAloneIsNoWayOut() {
-        assertRefused(() -> bank.work().supports(() -> bank.accounts().insert(account + "-x")), "with @Transactional");
+    void writeUnderPropagationSupportsIsRejected() {
+        assertRejected(() -> bank.work().supports(() -> bank.accounts().insert(account + "-x")), "with @Transactional");
     }
 
     @Test
-    void aTransactionDeclaredReadOnlyOnlyReads() {
-        assertRefused(
+    void writeInAReadOnlyTransactionIsRejected() {
+        assertRejected(
                 () -> bank.work().readOnly(() -> bank.accounts().insert(account + "-x")), "Remove readOnly = true");
-        assertRefused(
+        assertRejected(
                 () -> bank.work()
                         .readOnly(
                                 () -> bank.work().required(() -> bank.accounts().insert(account + "-x"))),
@@ -208,7 +211,7 @@ class StatementOutsideUnitTest {
     }
 
     @Test
-    void aReadOnlyTransactionAroundTheDistributedOneOnlyReadsToo() {
+    void writeIsRejectedIfAReadOnlyTransactionEnclosesTheDistributedTransaction() {
         assertThatThrownBy(() -> bank.work().readOnly(() -> {
                     bank.accounts().exists(account);
                     return bank.work().distributed(() -> bank.accounts().insert(account + "-x"));
@@ -218,22 +221,22 @@ class StatementOutsideUnitTest {
     }
 
     @Test
-    void aConnectionOpenedBeforeTheTransactionOnlyReadsInIt() throws Exception {
+    void connectionOpenedEarlierCannotWriteDuringTheDistributedTransaction() throws Exception {
         try (Connection before = dataSource().getConnection();
                 Statement statement = before.createStatement()) {
-            assertRefused(() -> statement.executeUpdate("DELETE FROM account"), "with @Transactional");
-            assertRefused(
+            assertRejected(() -> statement.executeUpdate("DELETE FROM account"), "with @Transactional");
+            assertRejected(
                     () -> bank.work().required(() -> statement.executeUpdate("DELETE FROM account")),
                     "with @Transactional");
             assertThat(statement.executeUpdate("DELETE FROM account WHERE id = '" + account + "'"))
-                    .as("after it")
+                    .as("rows deleted after the distributed transaction")
                     .isEqualTo(1);
         }
     }
 
     @Test
-    void anotherThreadThatCarriesTheTransactionOnlyReads() {
-        assertRefused(
+    void writeOnAnotherThreadWithTheTransactionContextIsRejected() {
+        assertRejected(
                 () -> {
                     TransactionContext context = TransactionContext.current();
                     CompletableFuture<Object> other = new CompletableFuture<>();
@@ -257,15 +260,15 @@ class StatementOutsideUnitTest {
                 "another thread");
     }
 
-    private void assertRefused(Callable<?> script, String says) {
+    private void assertRejected(Callable<?> script, String message) {
         assertThatThrownBy(() -> bank.work().distributed(script))
                 .isInstanceOf(WorkOutsideBranchException.class)
-                .hasMessageContaining(says);
+                .hasMessageContaining(message);
         assertNothingChanged();
     }
 
     @Test
-    void notSupportedIsTheWayOutAndStaysWhateverTheOutcomeIs() {
+    void writeUnderNotSupportedCommitsEvenIfTheDistributedMethodFails() {
         assertThatThrownBy(() -> bank.work().distributed(() -> {
                     bank.work().notSupported(() -> {
                         bank.accounts().insert(account + "-1");
@@ -278,11 +281,11 @@ class StatementOutsideUnitTest {
         for (String kept : List.of("-1", "-2", "-3")) {
             assertThat(bank.committed(account + kept)).isTrue();
         }
-        assertThat(coordinator.begun()).isZero();
+        assertThat(coordinator.beginRequestCount()).isZero();
     }
 
     @Test
-    void requiresNewInsideABranchIsTheWayOutToo() {
+    void writesUnderRequiresNewAndNotSupportedSurviveTheAbortOfTheBranch() {
         bank.call(
                 transaction,
                 () -> bank.work().branch(() -> {
@@ -297,7 +300,7 @@ class StatementOutsideUnitTest {
     }
 
     @Test
-    void aBranchBegunInsideOfNotSupportedIsABranch() {
+    void branchMethodInsideNotSupportedStillRollsBackOnAbort() {
         bank.call(
                 transaction,
                 () -> bank.work()

@@ -27,8 +27,8 @@ import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.client.RestClient;
 import tools.jackson.databind.JsonNode;
 
-/** What a service does itself inside a method with {@code @DistributedTransactional}. */
-class OwnBranchTest {
+/** Tests the initiator's own database work inside a {@code @DistributedTransactional} method. */
+class InitiatorBranchTest {
 
     @RegisterExtension
     static final RunningBank RUNNING = new RunningBank(41);
@@ -40,10 +40,10 @@ class OwnBranchTest {
     private final String account = UUID.randomUUID().toString();
 
     @BeforeEach
-    void answer() {
-        coordinator.begins(transaction);
-        coordinator.answersAborts();
-        coordinator.answersCommits(transaction);
+    void stubCoordinator() {
+        coordinator.stubBegin(transaction);
+        coordinator.stubAborts();
+        coordinator.stubCommit(transaction);
     }
 
     private Object insert(String suffix) {
@@ -55,7 +55,7 @@ class OwnBranchTest {
     }
 
     @Test
-    void itsTransactionsArePreparedHereAndHandedOverWithTheirVote() throws Exception {
+    void localTransactionsFormOneBranchWhoseVoteIsSentWithTheCommitRequest() throws Exception {
         bank.work().distributed(() -> {
             bank.work().required(() -> insert("-1"));
             bank.work().required(() -> bank.accounts().persist(account + "-2"));
@@ -64,7 +64,7 @@ class OwnBranchTest {
                     .isTrue();
             return bank.work().branch(() -> insert("-3"));
         });
-        JsonNode handedOver = coordinator.committed(transaction).get("branches").get(0);
+        JsonNode handedOver = coordinator.commitRequest(transaction).get("branches").get(0);
         assertThat(handedOver.get("participant").asString()).isEqualTo(Bank.ID);
         assertThat(handedOver.get("endpoint").asString()).isEqualTo(bank.endpoint());
         assertThat(handedOver.get("vote").asString()).isEqualTo("YES");
@@ -83,20 +83,20 @@ class OwnBranchTest {
     }
 
     @Test
-    void aFailureRollsItsWorkBackAndAborts() {
+    void exceptionRollsTheBranchBackAndRequestsAbort() {
         assertThatThrownBy(() -> bank.work().distributed(() -> {
                     bank.work().required(() -> insert(""));
                     throw new IllegalStateException("no");
                 }))
                 .hasMessage("no");
         assertThat(bank.committed(account)).isFalse();
-        assertThat(bank.fact(transaction, "A")).isTrue();
-        assertThat(coordinator.abortsAsked(transaction)).isEqualTo(1);
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
+        assertThat(coordinator.abortRequestCount(transaction)).isEqualTo(1);
         assertThat(bank.branches().find(transaction)).isEmpty();
     }
 
     @Test
-    void aSwallowedRollbackOfOneTransactionAbortsAll() {
+    void caughtRollbackOfALocalTransactionAbortsTheDistributedTransaction() {
         assertThatThrownBy(() -> bank.work().distributed(() -> {
                     bank.work().required(() -> insert(""));
                     assertThatThrownBy(() -> bank.work().required(() -> {
@@ -110,7 +110,7 @@ class OwnBranchTest {
     }
 
     @Test
-    void workThatTheDeadlineTookIsNeverHandedOver() {
+    void commitFailsIfTheBranchWasAbortedWhileTheMethodRan() {
         assertThatThrownBy(() -> bank.work().distributed(() -> {
                     bank.work().required(() -> insert(""));
                     coordinator.send(bank.endpoint(), abort(transaction, Bank.ID));
@@ -121,31 +121,31 @@ class OwnBranchTest {
     }
 
     @Test
-    void readingOnlyTouchesNoBranchAndBeginsNothing() throws Exception {
+    void readOnlyWorkSendsNoBeginRequest() throws Exception {
         bank.work().distributed(() -> bank.work().readOnly(() -> bank.accounts().exists(account)));
-        assertThat(coordinator.begun()).isZero();
+        assertThat(coordinator.beginRequestCount()).isZero();
     }
 
     @Test
-    void callbacksOfItsTransactionsWaitForTheOutcome() throws Exception {
-        BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+    void afterCommitCallbackRunsOnlyWhenTheCommitMessageArrives() throws Exception {
+        BlockingQueue<String> events = new LinkedBlockingQueue<>();
         bank.work()
                 .distributed(() -> bank.work().required(() -> {
                     TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                         @Override
                         public void afterCommit() {
-                            heard.add("committed");
+                            events.add("committed");
                         }
                     });
                     return insert("");
                 }));
-        assertThat(heard).isEmpty();
+        assertThat(events).isEmpty();
         coordinator.send(bank.endpoint(), commit(transaction, member()));
-        assertThat(heard.poll(60, TimeUnit.SECONDS)).isEqualTo("committed");
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("committed");
     }
 
     @Test
-    void aTransactionOfItsOwnCannotBeginInsideAUnitOfAnother() {
+    void newDistributedTransactionInsideALocalTransactionOfAnotherIsRejected() {
         assertThatThrownBy(() -> bank.work()
                         .distributed(() -> bank.work().required(() -> {
                             TransactionContext other = TransactionContext.initiated(
@@ -157,7 +157,7 @@ class OwnBranchTest {
     }
 
     @Test
-    void aServiceWithoutAParticipantIdMayNotWriteAndMayRead(@TempDir Path folder) throws Exception {
+    void serviceWithoutAParticipantIdCanOnlyReadInADistributedTransaction(@TempDir Path folder) throws Exception {
         try (Bank plain = Bank.start(coordinator, folder, "assent.participant.id=")) {
             assertThatThrownBy(() -> plain.work()
                             .distributed(() ->
@@ -191,7 +191,7 @@ class OwnBranchTest {
     }
 
     @Test
-    void aCallThatComesBackWhileTheLocalTransactionIsOpenIsRefusedAtOnceAndSaysWhoWaits() {
+    void callToItselfDuringALocalTransactionIsRejectedInsteadOfDeadlocking() {
         assertThatThrownBy(() -> bank.work()
                         .distributed(() -> bank.work().required(() -> {
                             insert("-1");
@@ -206,8 +206,8 @@ class OwnBranchTest {
     }
 
     @Test
-    void aCallThatComesBackOverAnotherServiceIsRefusedToo() {
-        Bank.Answer answer = bank.call(
+    void circularCallThroughAnotherServiceIsRejectedWhileTheBranchWaits() {
+        Bank.Response response = bank.call(
                 transaction,
                 () -> {
                     try {
@@ -219,17 +219,17 @@ class OwnBranchTest {
                 },
                 "Assent-Waiting",
                 "\"" + Bank.ID + "\"");
-        assertThat(answer.body()).contains(ProblemType.BRANCH_WAITING.urn());
+        assertThat(response.body()).contains(ProblemType.BRANCH_WAITING.urn());
     }
 
     @Test
-    void aCallThatComesBackAfterTheLocalTransactionWorksInTheSameBranch() throws Exception {
+    void callToItselfAfterTheLocalTransactionJoinsTheSameBranch() throws Exception {
         bank.work().distributed(() -> {
             bank.work().required(() -> insert("-1"));
             callBack("-2");
             return null;
         });
-        JsonNode branches = coordinator.committed(transaction).get("branches");
+        JsonNode branches = coordinator.commitRequest(transaction).get("branches");
         assertThat(branches.size()).isEqualTo(1);
         assertThat(branches.get(0).get("calls").asInt()).isEqualTo(2);
         coordinator.send(bank.endpoint(), commit(transaction, member()));

@@ -24,8 +24,8 @@ import org.springframework.web.context.request.async.WebAsyncTask;
 import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
 import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 
-/** Answers whose body comes when the method that serves the request has returned, on another thread. */
-class LateResultTest {
+/** Tests branches in requests whose response another thread completes after the controller has returned. */
+class AsyncResponseTest {
 
     @RegisterExtension
     static final RunningBank RUNNING = new RunningBank(111);
@@ -46,15 +46,15 @@ class LateResultTest {
                 Arguments.of("Callable", callable),
                 Arguments.of("SseEmitter", new SseEmitter()),
                 Arguments.of("StreamingResponseBody", stream),
-                Arguments.of("ResponseEntity of one", ResponseEntity.ok(stream)));
+                Arguments.of("ResponseEntity of a StreamingResponseBody", ResponseEntity.ok(stream)));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("lateResults")
-    void aBranchWhoseResultComesLaterIsRolledBackWithAClearError(String name, Object late) {
+    void branchMethodThatReturnsAnAsyncResultFailsAndRollsBack(String name, Object late) {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
-        Bank.Answer answer = bank.call(transaction, () -> {
+        Bank.Response response = bank.call(transaction, () -> {
             try {
                 return work(late);
             } catch (RuntimeException e) {
@@ -63,13 +63,13 @@ class LateResultTest {
             }
         });
 
-        assertThat(answer.status()).isEqualTo(500);
-        assertThat(answer.member().vote()).isEqualTo(Vote.NO);
+        assertThat(response.status()).isEqualTo(500);
+        assertThat(response.member().vote()).isEqualTo(Vote.NO);
         assertThat(failure.getNow(new AssertionError("nothing was thrown")))
                 .isInstanceOf(IllegalTransactionStateException.class)
                 .hasMessageContaining("Work.branch")
                 .hasMessageContaining("completes asynchronously");
-        assertThat(bank.fact(transaction, "A")).isTrue();
+        assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(bank.committed(account)).isFalse();
     }
 
@@ -81,8 +81,8 @@ class LateResultTest {
     }
 
     @Test
-    void anAnswerWithoutABodyThatEndsLaterNamesTheBranch() {
-        Bank.Answer answer = bank.call(transaction, () -> {
+    void deferredResponseWithoutABodyCarriesTheBranchHeader() {
+        Bank.Response response = bank.call(transaction, () -> {
             work("done");
             DeferredResult<ResponseEntity<Void>> later = new DeferredResult<>();
             Thread.ofVirtual()
@@ -90,24 +90,24 @@ class LateResultTest {
             return later;
         });
 
-        assertThat(answer.status()).isEqualTo(204);
-        commitAll(answer.member());
+        assertThat(response.status()).isEqualTo(204);
+        commitAll(response.member());
     }
 
     @Test
-    void anAnswerThatIsStreamedLaterNamesTheBranch() {
-        Bank.Answer answer = bank.call(transaction, () -> {
+    void streamedResponseCarriesTheBranchHeader() {
+        Bank.Response response = bank.call(transaction, () -> {
             work("done");
             StreamingResponseBody later = body -> body.write("later".getBytes(UTF_8));
             return later;
         });
 
-        assertThat(answer.body()).isEqualTo("later");
-        commitAll(answer.member());
+        assertThat(response.body()).isEqualTo("later");
+        commitAll(response.member());
     }
 
     @Test
-    void workOnTheThreadThatStreamsTheAnswerIsRefused() {
+    void branchMethodOnTheStreamingThreadIsRejected() {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
         bank.call(transaction, () -> {

@@ -13,30 +13,33 @@ import java.sql.Statement;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A query whose function changes something looks as if it read: the database refuses it, where it can. */
+/**
+ * Tests that a query outside a branch cannot write through a stored function during a distributed transaction, and that
+ * its connection can write again afterwards.
+ */
 @SystemTest
-class FunctionOutsideUnitTest {
+class FunctionOutsideBranchTest {
 
     @TempDir
     private Path folder;
 
     @Test
-    void onPostgres() throws Exception {
-        aQueryThatChangesIsRefusedAndTheConnectionComesBackAsItWas(
+    void queryThatWritesThroughAStoredFunctionIsRejectedOnPostgres() throws Exception {
+        assertWritingQueryIsRejected(
                 DatabaseServer.postgres().newDatabase(),
                 "CREATE FUNCTION slip(VARCHAR) RETURNS INT LANGUAGE plpgsql AS"
                         + " $$ BEGIN INSERT INTO account (id, balance) VALUES ($1, 0); RETURN 1; END $$");
     }
 
     @Test
-    void onMariaDb() throws Exception {
-        aQueryThatChangesIsRefusedAndTheConnectionComesBackAsItWas(
+    void queryThatWritesThroughAStoredFunctionIsRejectedOnMariaDb() throws Exception {
+        assertWritingQueryIsRejected(
                 DatabaseServer.mariaDb().newDatabase(),
                 "CREATE FUNCTION slip(name VARCHAR(80)) RETURNS INT MODIFIES SQL DATA"
                         + " BEGIN INSERT INTO account (id, balance) VALUES (name, 0); RETURN 1; END");
     }
 
-    private void aQueryThatChangesIsRefusedAndTheConnectionComesBackAsItWas(String url, String function)
+    private void assertWritingQueryIsRejected(String url, String function)
             throws Exception {
         try (FakeCoordinator coordinator = new FakeCoordinator(191);
                 Bank bank = Bank.start(
@@ -48,21 +51,21 @@ class FunctionOutsideUnitTest {
                         "spring.datasource.hikari.maximum-pool-size=1")) {
             create(url, function);
 
-            assertThatThrownBy(() -> bank.work().distributed(() -> slip(bank, "a")))
+            assertThatThrownBy(() -> bank.work().distributed(() -> insertThroughFunction(bank, "a")))
                     .isInstanceOf(WorkOutsideBranchException.class)
                     .hasMessageContaining("@Transactional");
             assertThat(bank.accounts().exists("a")).isFalse();
             assertThat(bank.work().distributed(() -> bank.accounts().exists("a")))
                     .isFalse();
 
-            bank.work().distributed(() -> bank.work().notSupported(() -> slip(bank, "b")));
-            slip(bank, "c");
+            bank.work().distributed(() -> bank.work().notSupported(() -> insertThroughFunction(bank, "b")));
+            insertThroughFunction(bank, "c");
             assertThat(bank.accounts().exists("b")).isTrue();
             assertThat(bank.accounts().exists("c")).isTrue();
         }
     }
 
-    private static int slip(Bank bank, String account) {
+    private static int insertThroughFunction(Bank bank, String account) {
         return bank.accounts().jdbc().queryForObject("SELECT slip(?)", Integer.class, account);
     }
 

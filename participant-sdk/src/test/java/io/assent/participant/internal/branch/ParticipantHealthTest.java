@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** What balancers and orchestrators hear of a service whose coordinators are away. */
-class HealthOfBankTest {
+/** Tests the health endpoints of a participant whose coordinators are unreachable. */
+class ParticipantHealthTest {
 
     @RegisterExtension
     static final RunningBank RUNNING = new RunningBank(
@@ -27,19 +27,19 @@ class HealthOfBankTest {
     private final FakeCoordinator coordinator = RUNNING.coordinator();
     private final Bank bank = RUNNING.bank();
 
-    private HttpResponse<String> ask(String path) {
+    private HttpResponse<String> get(String path) {
         return coordinator.exchange(
                 HttpRequest.newBuilder(URI.create(bank.url() + path)).build());
     }
 
     private JsonNode healthy(String path) {
-        HttpResponse<String> answer = ask(path);
-        assertThat(answer.statusCode()).isEqualTo(200);
-        return FakeCoordinator.JSON.readTree(answer.body());
+        HttpResponse<String> response = get(path);
+        assertThat(response.statusCode()).isEqualTo(200);
+        return FakeCoordinator.JSON.readTree(response.body());
     }
 
     @Test
-    void theServiceStaysInServiceAndWhoWantsToKnowIsTold() {
+    void serviceStaysUpAndTheAssentIndicatorIsUnknownWhileCoordinatorsAreDown() {
         TransactionId transaction = coordinator.transaction();
         bank.call(
                 transaction,
@@ -50,8 +50,8 @@ class HealthOfBankTest {
         assertThat(bank.inDoubt()).isEqualTo(1);
         coordinator.server().stop();
 
-        // The branch in doubt asks for its outcome, and so it is noticed.
-        await().atMost(Duration.ofSeconds(60)).until(() -> ask("/actuator/health/transfers").statusCode() == 503);
+        // The outcome lookup of the in-doubt branch detects the outage.
+        await().atMost(Duration.ofSeconds(60)).until(() -> get("/actuator/health/transfers").statusCode() == 503);
 
         JsonNode health = healthy("/actuator/health");
         assertThat(health.path("status").asString()).isEqualTo("UP");

@@ -17,10 +17,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** A participant that does not commit says why: to the coordinator each time, in its log once. */
+/** Tests that a participant that cannot commit includes the reason in every reply, and logs it once. */
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("L8")
-class ReasonTest {
+class NoVoteReasonTest {
 
     @RegisterExtension
     static final RunningBank RUNNING =
@@ -43,8 +43,8 @@ class ReasonTest {
         return coordinator.send(bank.endpoint(), message).orElseThrow();
     }
 
-    /** Asks for the vote twice: the second time nothing but the tombstone and some words are left of the branch. */
-    private void assertNo(Member member, CapturedOutput output, String reason) {
+    /** Sends PREPARE twice. At the second time, only the tombstone and the reason remain of the branch. */
+    private void assertVotesNo(Member member, CapturedOutput output, String reason) {
         for (int times = 0; times < 2; times++) {
             ReplyForm reply = send(prepare(transaction, member));
             assertThat(reply.vote()).isEqualTo("NO");
@@ -64,37 +64,37 @@ class ReasonTest {
     }
 
     @Test
-    void aPrepareForOtherCallsIsToldBothCounts_L8(CapturedOutput output) {
+    void noVoteForACallCountMismatchReportsBothCounts_L8(CapturedOutput output) {
         Member member = work();
-        assertNo(
+        assertVotesNo(
                 member.withWork(member.token(), 2),
                 output,
                 "its call count is 1, but the initiator's response count is 2");
     }
 
     @Test
-    void aPrepareForALostBranchIsToldSo_L8(CapturedOutput output) {
-        assertNo(work().withWork("lost", 1), output, "the message has a different token");
+    void noVoteForALostBranchReportsTheTokenMismatch_L8(CapturedOutput output) {
+        assertVotesNo(work().withWork("lost", 1), output, "the message has a different token");
     }
 
     @Test
-    void aPrepareWhereNothingWorkedIsToldSo(CapturedOutput output) {
-        assertNo(Member.of(Bank.ID, bank.endpoint()), output, "this instance has no active branch");
+    void noVoteForAnUnknownBranchReportsThatNoBranchIsActive(CapturedOutput output) {
+        assertVotesNo(Member.of(Bank.ID, bank.endpoint()), output, "this instance has no active branch");
     }
 
     @Test
-    void aPrepareAfterAFailedCallIsToldWhatFailed(CapturedOutput output) {
+    void noVoteAfterAFailedCallReportsTheException(CapturedOutput output) {
         Member member = bank.call(
                         transaction,
                         () -> bank.work().branch(() -> {
                             throw new IllegalStateException("the account is closed");
                         }))
                 .member();
-        assertNo(member, output, "a business call failed: java.lang.IllegalStateException: the account is closed");
+        assertVotesNo(member, output, "a business call failed: java.lang.IllegalStateException: the account is closed");
     }
 
     @Test
-    void aPrepareThatTheDatabaseRefusesIsToldWhatItSaid(CapturedOutput output) {
+    void noVoteAfterAFailedPrepareReportsTheDatabaseFailure(CapturedOutput output) {
         Member member = bank.call(
                         transaction,
                         () -> bank.work().branch(() -> {
@@ -102,19 +102,19 @@ class ReasonTest {
                             return 0;
                         }))
                 .member();
-        assertNo(member, output, "the resource failed to prepare it: an error or a statement has rolled back");
+        assertVotesNo(member, output, "the resource failed to prepare it: an error or a statement has rolled back");
     }
 
     @Test
-    void aPrepareAfterAnAbortIsToldOfIt(CapturedOutput output) {
+    void noVoteAfterAnAbortReportsThatTheCoordinatorAborted(CapturedOutput output) {
         Member member = work();
         assertThat(send(abort(transaction, Bank.ID)).type()).isEqualTo("ACK");
         assertThat(output.getAll()).doesNotContain("A branch will not commit: transaction=" + transaction);
-        assertNo(member, output, "the coordinator aborted the transaction");
+        assertVotesNo(member, output, "the coordinator aborted the transaction");
     }
 
     @Test
-    void aCommitInOnePhaseThatEndsInAbortedSaysWhyToo(CapturedOutput output) {
+    void abortedOnePhaseCommitReportsAndLogsTheReason(CapturedOutput output) {
         ReplyForm reply = send(commitOnePhase(transaction, work().withWork("lost", 1)));
         assertThat(reply.outcome()).isEqualTo("ABORTED");
         assertThat(reply.reason()).contains("the message has a different token");

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A participant is killed with branches in every state at once, and starts again on the same database: what was durable
- * is there, and nothing else.
+ * Tests that exactly the durable state survives a crash. A participant with branches in every state is killed, and
+ * restarts on the same database.
  */
 @SystemTest
-class KilledBankTest {
+class ParticipantCrashRecoveryTest {
 
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final Map<String, TransactionId> TRANSACTIONS = new HashMap<>();
     private static final Map<String, Member> MEMBERS = new HashMap<>();
@@ -42,8 +42,8 @@ class KilledBankTest {
     private static FakeCoordinator coordinator;
     private static Bank bank;
 
-    /** What a statement hears that wants a row of a prepared branch while no process runs. */
-    private static String refusal;
+    /** The error of a statement that needed a row of a prepared branch while the service was down. */
+    private static String lockError;
 
     @BeforeAll
     static void killAndStartAgain(@TempDir Path folder) throws Exception {
@@ -64,9 +64,9 @@ class KilledBankTest {
             send(killed.endpoint(), abort(id("never-worked"), Bank.ID));
             killed.kill();
         }
-        refusal = refusalOf(Bank.database(folder), "to-commit");
-        coordinator.knowsOutcome(id("to-commit"), Bank.ID, "COMMITTED");
-        coordinator.knowsOutcome(id("to-abort"), Bank.ID, "ABORTED");
+        lockError = insertError(Bank.database(folder), "to-commit");
+        coordinator.stubOutcome(id("to-commit"), Bank.ID, "COMMITTED");
+        coordinator.stubOutcome(id("to-abort"), Bank.ID, "ABORTED");
         bank = Bank.start(coordinator, folder);
     }
 
@@ -86,7 +86,7 @@ class KilledBankTest {
         return send(bank.endpoint(), message);
     }
 
-    private static String refusalOf(String database, String account) throws SQLException {
+    private static String insertError(String database, String account) throws SQLException {
         try (Connection connection = DriverManager.getConnection(database, "sa", "");
                 Statement statement = connection.createStatement()) {
             statement.execute("INSERT INTO account (id, balance) VALUES ('" + account + "', 1)");
@@ -103,45 +103,45 @@ class KilledBankTest {
     }
 
     @Test
-    void preparedBranchKeepsItsLocksWithoutItsProcess() {
-        assertThat(refusal).containsIgnoringCase("lock");
+    void preparedBranchKeepsItsLocksAfterTheProcessIsKilled() {
+        assertThat(lockError).containsIgnoringCase("lock");
     }
 
     @Test
-    void preparedBranchCommitsWhenThatIsItsOutcome() {
-        await().atMost(SOON).until(() -> bank.fact(id("to-commit"), "C"));
+    void recoveredBranchCommitsIfTheLookupReturnsCommitted() {
+        await().atMost(TIMEOUT).until(() -> bank.hasRecord(id("to-commit"), "C"));
         assertThat(bank.committed("to-commit")).isTrue();
     }
 
     @Test
-    void preparedBranchRollsBackWhenThatIsItsOutcome() {
-        await().atMost(SOON).until(() -> bank.fact(id("to-abort"), "A"));
+    void recoveredBranchRollsBackIfTheLookupReturnsAborted() {
+        await().atMost(TIMEOUT).until(() -> bank.hasRecord(id("to-abort"), "A"));
         assertThat(bank.committed("to-abort")).isFalse();
     }
 
     @Test
-    void preparedBranchWhoseOutcomeIsPendingStaysInDoubtUntilItIsToldToCommit() {
+    void recoveredBranchWithoutAnOutcomeStaysPreparedUntilCommitArrives() {
         Member member = MEMBERS.get("told");
         assertThat(send(inquire(id("told"), Bank.ID, false)).state()).isEqualTo("PREPARED");
-        // A rebuilt branch does not know its work and cannot say that it is the work meant (L8).
+        // A recovered branch has no token or call count to compare with those of PREPARE (L8).
         assertThat(send(prepare(id("told"), member)).vote()).isEqualTo("NO");
         assertThat(bank.committed("told")).isFalse();
-        assertThat(bank.fact(id("told"), "A")).isFalse();
+        assertThat(bank.hasRecord(id("told"), "A")).isFalse();
         assertThat(send(commit(id("told"), member)).type()).isEqualTo("ACK");
         assertThat(bank.committed("told")).isTrue();
     }
 
     @Test
-    void preparedBranchRollsBackWhenItIsToldTo() {
+    void recoveredBranchRollsBackWhenAbortArrives() {
         assertThat(send(abort(id("told-abort"), Bank.ID)).type()).isEqualTo("ACK");
-        assertThat(bank.fact(id("told-abort"), "A")).isTrue();
+        assertThat(bank.hasRecord(id("told-abort"), "A")).isTrue();
         assertThat(bank.committed("told-abort")).isFalse();
     }
 
     @Test
-    void unpreparedWorkIsLostAndSaidToBe() {
+    void unpreparedBranchIsReportedAsLostAndVotesNo() {
         Member member = MEMBERS.get("unprepared");
-        Bank.Answer second = bank.call(
+        Bank.Response second = bank.call(
                 id("unprepared"),
                 () -> bank.work().branch(() -> bank.accounts().insert("unprepared-2")),
                 Bank.known(member));
@@ -153,15 +153,15 @@ class KilledBankTest {
     }
 
     @Test
-    void acknowledgedCommitIsThereAndAcknowledgedAgain() {
+    void acknowledgedCommitSurvivesAndItsRetryIsAcknowledged() {
         assertThat(bank.committed("committed")).isTrue();
-        assertThat(bank.fact(id("committed"), "C")).isTrue();
+        assertThat(bank.hasRecord(id("committed"), "C")).isTrue();
         assertThat(send(commit(id("committed"), MEMBERS.get("committed"))).type())
                 .isEqualTo("ACK");
     }
 
     @Test
-    void commitInOnePhaseIsThereAndProvedByItsRow() {
+    void onePhaseCommitSurvivesAndItsRetryReturnsCommitted() {
         assertThat(bank.committed("one-phase")).isTrue();
         assertThat(send(commitOnePhase(id("one-phase"), MEMBERS.get("one-phase")))
                         .outcome())
@@ -169,9 +169,9 @@ class KilledBankTest {
     }
 
     @Test
-    void acknowledgedAbortsAreRemembered() {
-        assertThat(bank.fact(id("aborted"), "A")).isTrue();
-        assertThat(bank.fact(id("never-worked"), "A")).isTrue();
+    void acknowledgedAbortSurvivesAndALaterPrepareGetsANoVote() {
+        assertThat(bank.hasRecord(id("aborted"), "A")).isTrue();
+        assertThat(bank.hasRecord(id("never-worked"), "A")).isTrue();
         assertThat(send(prepare(id("aborted"), MEMBERS.get("aborted"))).vote()).isEqualTo("NO");
         assertThat(bank.committed("aborted")).isFalse();
     }
